@@ -75,7 +75,6 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/dockermachine"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 	hosts "github.com/slipway-project/slipway/internal/providers/hosts/operations"
-	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 	"github.com/slipway-project/slipway/internal/providers/memory/devcluster"
 	"github.com/slipway-project/slipway/internal/providers/memory/devmachine"
@@ -246,9 +245,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err != nil {
 		return err
 	}
-	pool := remote.NewPool()
-	defer pool.Close()
-	machines := hosts.NewClient(pool, mgr.GetAPIReader())
+	machines := newHostsClient(ctx, mgr.GetAPIReader())
 	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRestorer(mgr.GetAPIReader(), docker, machines, options)
 	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
 	healer, data := &nodeupdate.Healer{Nodes: updating}, newVolumeOperator(ctx, updating, connections)
@@ -275,7 +272,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		}
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, e, sharding, options), reportReady(mgr, options.Ready),
-		addSigner(mgr, options), addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options),
+		addSigner(mgr, connections, options), addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options),
 		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options), addBuilds(ctx, e, operators, docker, options))
 	if err != nil {
 		return err

@@ -36,7 +36,7 @@ func simulatedControllers() []simulate.Controller {
 
 // connectWorkloads connects to workload clusters until the context ends.
 func connectWorkloads(ctx context.Context, secrets client.Reader) engine.Workloads {
-	connections := workload.New(workload.Options{Secrets: secrets, Log: logr.Discard()})
+	connections := workload.New(workload.Options{Secrets: secrets, Router: newTunnels(ctx, secrets, secrets), Log: logr.Discard()})
 	go func() {
 		// Start only fails with a cache of Clusters.
 		_ = connections.Start(ctx)

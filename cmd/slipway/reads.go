@@ -36,7 +36,11 @@ func addReaders(ctx context.Context, mgr manager.Manager, options cli.Controller
 	if err := mgr.Add(objects); err != nil {
 		return nil, nil, fmt.Errorf("add the memory of Secrets: %w", err)
 	}
-	connections := workload.New(workload.Options{Secrets: objects.Polled(), Clusters: mgr.GetCache(), Log: options.Log.WithName("workload")})
+	var router engine.Router
+	if !options.Disabled.Has(cli.PartHosts) {
+		router = newTunnels(ctx, mgr.GetCache(), objects.Polled())
+	}
+	connections := workload.New(workload.Options{Router: router, Secrets: objects.Polled(), Clusters: mgr.GetCache(), Log: options.Log.WithName("workload")})
 	if err := mgr.Add(connections); err != nil {
 		return nil, nil, fmt.Errorf("add workload connections: %w", err)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
 	"github.com/slipway-project/slipway/internal/etcddata/restorer"
-	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockermachine"
@@ -33,5 +32,5 @@ func newRestorer(objects client.Reader, docker *containers.Connector, hosts acce
 	if !options.Disabled.Has(cli.PartHosts) {
 		providers = append(providers, hosts)
 	}
-	return restorer.Operator{Objects: objects, Machines: providers, Agent: access.Agent{Version: nodeimage.AgentVersion(), Find: nodeimage.FindAgent}}
+	return restorer.Operator{Objects: objects, Machines: providers, Agent: nodeAgent()}
 }

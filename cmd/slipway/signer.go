@@ -9,12 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/management/signer"
 )
 
 // addSigner answers the requests for personal certificates.
-func addSigner(mgr manager.Manager, options cli.ControllerOptions) error {
+func addSigner(mgr manager.Manager, router engine.Router, options cli.ControllerOptions) error {
 	if options.DryRun || options.Disabled.Has(cli.PartCore) {
 		return nil
 	}
@@ -23,6 +24,7 @@ func addSigner(mgr manager.Manager, options cli.ControllerOptions) error {
 		return fmt.Errorf("connect to sign personal certificates: %w", err)
 	}
 	return mgr.Add(&signer.Signer{
-		Client: uncached, Namespaces: watchedNamespaces(options), WorkloadConfig: workload.RESTConfig, Log: options.Log.WithName("signer"),
+		Client: uncached, Namespaces: watchedNamespaces(options), WorkloadConfig: workload.RESTConfig, Route: router.Route,
+		Log: options.Log.WithName("signer"),
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/operations/clustercheck"
@@ -54,7 +55,12 @@ func (t *tool) runClusterCheck(ctx context.Context, target targetFlags, name str
 	}
 	key := client.ObjectKeyFromObject(cluster)
 	fmt.Fprintf(t.err, "Checking Cluster %s. After Ctrl-C, the cleanup takes some seconds.\n", key)
-	report, err := clustercheck.Run(ctx, m.client, cluster, t.wiring.WorkloadConfig, options)
+	connected, disconnect := context.WithCancel(context.WithoutCancel(ctx)) // for the cleanup
+	defer disconnect()
+	configFor := func(text []byte) (*rest.Config, error) {
+		return t.wiring.WorkloadConfig(t.newPlanner(m, planFlags{}).Route(connected, key, text))
+	}
+	report, err := clustercheck.Run(ctx, m.client, cluster, configFor, options)
 	if err != nil {
 		return err
 	}

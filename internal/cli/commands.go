@@ -78,7 +78,7 @@ Name an object as for kubectl: cluster demo, or cluster/demo. Commands use the m
 		clusters: {
 			t.maintenanceCommand(),
 			t.applyCommand(), t.scaleCommand(),
-			t.logsCommand(), t.supportBundleCommand(),
+			t.logsCommand(), t.tunnelCommand(), t.supportBundleCommand(),
 			t.volumeCommand(), t.checkCommand(), t.repairCommand(),
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
 			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(), t.addonsCommand(), t.registriesCommand(),

@@ -150,6 +150,7 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.StringVar(&flags.request.Endpoint, "endpoint", "", "for hosts: ADDRESS[:PORT] of the API servers, a free IPv4 address of the hosts' network")
 	f.BoolVar(&flags.request.LoadBalancer, "load-balancer", false, "for hosts: --endpoint is your load balancer, in front of port 6443 of the control planes")
 	f.StringArrayVar(&flags.request.CertNames, "cert-name", nil, "another DNS name or IP address for the API's certificate; may be repeated")
+	f.StringVar(&flags.request.Site, "site", "", "for hosts: use the Hosts of this site")
 	f.StringVar(&flags.request.HostSelector, "host-selector", "", "for hosts: use only Hosts with these labels, such as rack=a")
 	f.StringVar(&flags.request.Image, "image", "", "node image (default: slipway/node:<version>)")
 	f.StringVar(&flags.request.Network, "network", creation.NetworkDefault, "pod network (CNI): default, or none to install your own")

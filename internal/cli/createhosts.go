@@ -41,7 +41,7 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 		return err
 	}
 	if flags.isNew {
-		subnet, err := equipment.CheckAddresses(ctx, m.client, cluster, layout.Infrastructure.ControlPlaneEndpoint.Host)
+		subnet, err := equipment.CheckAddresses(ctx, m.client, cluster, layout.Infrastructure.ControlPlaneEndpoint.Host, layout.Infrastructure.Site)
 		if subnet != "" {
 			cluster.Annotations[addons.SubnetAnnotation] = subnet
 		}

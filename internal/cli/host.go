@@ -68,6 +68,7 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 	f.StringVar(&request.Jump, "jump", "", "jump host as [USER@]ADDRESS[:PORT], or none (default: ProxyJump of ~/.ssh/config)")
 	f.StringVar(&request.JumpKeyFile, "jump-key", "", "file with the private key for the jump host (default: its IdentityFile, else the host's key)")
 	f.StringArrayVar(&request.Labels, "label", nil, "label of the Hosts as KEY=VALUE; repeatable")
+	f.StringVar(&request.Site, "site", "", "name of the Hosts' network, if others have the same private addresses")
 	f.StringVar(&request.FailureDomain, "failure-domain", "", "failure domain of the Hosts, such as a rack")
 	f.StringVar(&request.NodeAddress, "node-address", "", "IPv4 address of the host in the cluster (default: that in the endpoint's network, else that of SSH)")
 	f.StringSliceVar(&request.IgnoreChecks, "ignore-check", nil, "accept the errors of a check: "+strings.Join(inventory.IgnorableChecks(), ", ")+"; repeatable")

@@ -32,7 +32,7 @@ in the cluster's maintenance window.
 
 The reboots stop at the first host whose patch command fails or that does not return. The patch command is
 stored in a Secret until the end, and its output stays on the host.`,
-		Example: `  slipway rollout reboot demo --patch-command 'apt-get update && apt-get -y dist-upgrade' --wait
+		Example: `  slipway rollout reboot demo --patch-command 'apt-get update && apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade' --wait
 
   # after a failure
   slipway rollout reboot demo --retry --wait

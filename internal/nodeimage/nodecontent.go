@@ -191,7 +191,7 @@ func (c *nodeContent) planImage(reference string) (storedImage, error) {
 		return image, c.checkPin(reference, tag, c.release.Version, "go.mod")
 	case "etcd":
 		// kubeadm's tag consists of the etcd version and the revision of the image: 3.7.0-0.
-		version, _, _ := strings.Cut(tag, "-")
+		version, _, _ := strings.Cut(strings.TrimPrefix(tag, "v"), "-")
 		image.Layers = []string{"users", "etcd"}
 		if catalog.IsLaterPatch("v"+version, c.release.Etcd) {
 			return image, nil

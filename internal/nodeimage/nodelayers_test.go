@@ -210,3 +210,10 @@ func TestNodeImageNetworkLabel(t *testing.T) {
 		t.Errorf("%v, %v", config.Labels, err)
 	}
 }
+
+func TestTagOfEtcdMayBeginWithV(t *testing.T) {
+	b := testNodeBuild(t)
+	if _, err := b.planImage("registry.k8s.io/etcd:" + b.release.Etcd); err != nil {
+		t.Error(err)
+	}
+}

@@ -127,7 +127,9 @@ func (r *chartRun) newRequest(ctx context.Context, step *releaseStep) (request h
 		request.KubernetesVersion = controlPlane.DesiredVersion()
 	}
 	err = r.content.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(cluster.Name)}, secret)
-	request.Kubeconfig = secret.Data[credentials.KubeconfigKey]
+	if request.Kubeconfig = secret.Data[credentials.KubeconfigKey]; r.question.Charts.Route != nil {
+		request.Kubeconfig = r.question.Charts.Route(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: cluster.Name}, request.Kubeconfig)
+	}
 	return request, client.IgnoreNotFound(err)
 }
 

@@ -32,6 +32,8 @@ import (
 
 // ChartTools forecast Helm charts. Without them a forecast leaves charts out.
 type ChartTools struct {
+	// Route, if set, adds the proxy that a cluster needs to its kubeconfig.
+	Route func(context.Context, client.ObjectKey, []byte) []byte
 	// Controller is that of HelmChartProxies.
 	Controller Controller
 	Helm       helm.Client

@@ -136,7 +136,7 @@ func (o observer) observeState(ctx context.Context, reader engine.Reader, s *Sna
 	if err := reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)}, secret); err != nil {
 		return fmt.Errorf("read the kubeconfig: %w", err)
 	}
-	target.Kubeconfig = secret.Data[credentials.KubeconfigKey]
+	target.Kubeconfig = engine.Route(ctx, reader.Workloads(), key, secret.Data[credentials.KubeconfigKey])
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	state, err := o.revisions.State(ctx, *target)

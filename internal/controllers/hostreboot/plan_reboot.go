@@ -71,8 +71,10 @@ func patch(s state, m member) plan.Decision {
 		return fail(s, m, fmt.Sprintf("the patch command failed on Host %s: %s", m.host.Name, report.Problem))
 	case lostCordon(m):
 		return s.advance(m, hostcare.Draining, "its Node has lost its cordon")
+	case report.Busy != "":
+		return within(s, m, patchTimeout, "is still busy", report.Busy)
 	case report.Patch == hostcare.PatchSucceeded || s.run.Secret == "":
-	case !s.Patch.OK() || m.age > readyTimeout:
+	case !s.Patch.OK() || m.age > readyTimeout && (s.LastFailure != nil || m.age > patchTimeout): // a package manager may have delayed it
 		return within(s, m, readyTimeout, unpatched, cmp.Or(s.Patch.Err, m.record.Detail, "it does not start"))
 	default:
 		return s.operate(m, hostcare.Patch{On: m.on(), ID: m.record.PatchID(), Command: s.Command}, "it is drained", m.wait())
@@ -98,6 +100,8 @@ func boot(s state, m member) plan.Decision {
 		return s.advance(m, hostcare.Verifying, "its host has a new boot ID")
 	case m.record.Step == hostcare.Away:
 		return within(s, m, bootTimeout, "has not rebooted", "it still has its old boot ID")
+	case m.Report.Value.Busy != "":
+		return s.advance(m, hostcare.Drained, m.Report.Value.Busy)
 	case s.permissionExpired(m) && s.LastFailure.OfOperation(hostcare.Reboot{}):
 		return fail(s, m, fmt.Sprintf("Host %s cannot be rebooted: %s", m.host.Name, s.LastFailure.Message))
 	case s.permissionExpired(m), lostCordon(m):

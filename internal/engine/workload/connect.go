@@ -107,5 +107,14 @@ func (c *connection) prepareLink(ctx context.Context, last *attempt) error {
 func (c *connection) readKubeconfig(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.connections.timing.requestTimeout)
 	defer cancel()
-	return readKubeconfig(ctx, c.connections.options.Secrets, c.cluster)
+	text, err := readKubeconfig(ctx, c.connections.options.Secrets, c.cluster)
+	return c.connections.Route(ctx, c.cluster, text), err
+}
+
+// Route implements engine.Router.
+func (c *Connections) Route(ctx context.Context, cluster engine.Key, kubeconfig []byte) []byte {
+	if c.options.Router == nil || len(kubeconfig) == 0 {
+		return kubeconfig
+	}
+	return c.options.Router.Route(ctx, cluster, kubeconfig)
 }

@@ -27,6 +27,8 @@ import (
 
 // Options are the dependencies of Connections.
 type Options struct {
+	// Router may be nil.
+	Router engine.Router
 	// Secrets reads Secrets with kubeconfigs and etcd CAs by name from the management cluster's API server. It
 	// needs neither list nor watch.
 	Secrets client.Reader

@@ -102,7 +102,11 @@ func (s *Signer) readCluster(ctx context.Context, key client.ObjectKey) (*worklo
 	}
 	cluster := &workloadCluster{key: key}
 	// The parser's error can quote credentials.
-	if cluster.config, err = s.WorkloadConfig(kubeconfig.Data[credentials.KubeconfigKey]); err != nil {
+	text := kubeconfig.Data[credentials.KubeconfigKey]
+	if s.Route != nil {
+		text = s.Route(ctx, key, text)
+	}
+	if cluster.config, err = s.WorkloadConfig(text); err != nil {
 		return nil, fmt.Errorf("Secret %s has no usable kubeconfig yet; see: %s", kubeconfig.Name, cluster.why())
 	}
 	authority, err := s.readSecret(ctx, key.Namespace, credentials.SecretName(key.Name, credentials.ClusterCA))

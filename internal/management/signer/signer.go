@@ -41,7 +41,9 @@ type Signer struct {
 	Namespaces []string
 	// WorkloadConfig parses a kubeconfig of a Secret.
 	WorkloadConfig func([]byte) (*rest.Config, error)
-	Log            logr.Logger
+	// Route, if set, adds the proxy that a cluster needs.
+	Route func(context.Context, client.ObjectKey, []byte) []byte
+	Log   logr.Logger
 
 	// taken has the UIDs of requests, and slots a semaphore for each user.
 	taken, slots sync.Map

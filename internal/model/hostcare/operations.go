@@ -62,7 +62,9 @@ type Report struct {
 	RebootRequired bool
 	// Starting names a service of the node that does not answer; empty if all do. After a fast reboot, the Node still has its old status.
 	Starting string
-	Patch    PatchState
+	// Busy names a package manager or another program that a reboot must wait for; empty for none.
+	Busy  string
+	Patch PatchState
 	// Problem has the exit code of a failed Patch and the place of its output, which may be secret like the command.
 	Problem string
 }

@@ -57,6 +57,7 @@ func CheckFree(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv1
 	f := &findings{ignored: host.Spec.IgnoreChecks}
 	f.checkSystem(facts)
 	f.checkLeftovers(facts)
+	others = AtSite(others, host.Spec.Site)
 	f.checkIdentity(host, facts.System, others)
 	f.checkNetwork(host, facts, others)
 	f.checkOperation(facts)
@@ -177,10 +178,7 @@ func (f *findings) checkOperation(facts Facts) {
 	case offset >= noticeableClockOffset:
 		f.warn(hostsv1.CheckClock, fmt.Sprintf("the clock is more than %s %s that of the management cluster", noticeableClockOffset, direction), synchronize)
 	}
-	if len(facts.Firewalls) > 0 {
-		f.fail(hostsv1.CheckFirewall, "a firewall runs, which may drop the traffic of nodes and Pods: "+strings.Join(facts.Firewalls, ", "),
-			"all traffic among hosts and Pods must pass and be forwarded; switch it off")
-	}
+	f.checkFirewall(facts)
 	if facts.NoDefaultRoute {
 		f.warn(hostsv1.CheckNetwork, "the host has no default route, so its own programs cannot reach the addresses of Services",
 			"add one, even to a gateway that leads nowhere")

@@ -58,7 +58,7 @@ var findingCases = []struct {
 	{func(f *Facts) { f.FreePercent-- }, "Disk Error", "15%", "free some space"},
 	{func(f *Facts) { f.ClockOffset = -4 * time.Minute }, "Clock Error", "4 minutes behind", "timedatectl"},
 	{func(f *Facts) { f.ClockOffset = 5 * time.Second }, "Clock Warning", "5s ahead of", "timedatectl"},
-	{func(f *Facts) { f.Firewalls = []string{"firewalld"} }, "Firewall Error", "firewalld", "switch it off"},
+	{func(f *Facts) { f.Firewalls = []string{"firewalld"} }, "Firewall Error", "firewalld", "outgoing"},
 	{func(f *Facts) { f.MissingControllers = []string{"memory"} }, "Kernel Error", "memory", "cgroup_enable=memory"},
 	{func(f *Facts) { f.MissingModules = []string{"br_netfilter", "xt_nat"} }, "Kernel Error", "xt_nat", "kernel-modules-extra"},
 	{func(f *Facts) { f.MissingModules = []string{"br_netfilter"} }, "Kernel Warning", "bridge", "kernel-modules-extra"},
@@ -147,12 +147,12 @@ func TestBlameForClosedPorts(t *testing.T) {
 		trials []PortTrial
 		want   string
 	}{
-		{[]PortTrial{{"h01", closed, true}}, "[{Firewall Error a firewall"},
-		{[]PortTrial{{"h01", closed, false}}, "[{Firewall Error no connection"},
-		{[]PortTrial{{"h01", closed, false}, {"h02", nil, true}}, "[{Firewall Warning no connection"},
-		{[]PortTrial{{"h02", closed, false}}, "[]"},
-		{[]PortTrial{{"", closed, true}}, "[{Firewall Warning"},
-		{[]PortTrial{{"", []int{6443}, true}}, "[{Firewall Warning"},
+		{[]PortTrial{{"h01", closed, true, nil}}, "[{Firewall Error a firewall"},
+		{[]PortTrial{{"h01", closed, false, nil}}, "[{Firewall Error no connection"},
+		{[]PortTrial{{"h01", closed, false, nil}, {"h02", nil, true, nil}}, "[{Firewall Warning no connection"},
+		{[]PortTrial{{"h02", closed, false, nil}}, "[]"},
+		{[]PortTrial{{"", closed, true, nil}}, "[{Firewall Warning"},
+		{[]PortTrial{{"", []int{6443}, true, nil}}, "[{Firewall Warning"},
 	} {
 		if got := fmt.Sprint(CheckPorts(&all[0], Facts{Trials: test.trials}, all)); !strings.HasPrefix(got, test.want) {
 			t.Errorf("%v: got %s, want %s", test.trials, got, test.want)

@@ -36,8 +36,12 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 	if general := cluster.Spec.ControlPlaneEndpoint; general.IsValid() && general != endpoint {
 		return fmt.Sprintf("Cluster %s has another spec.controlPlaneEndpoint; set the endpoint in one place", cluster.Name)
 	}
+	all = AtSite(all, infrastructure.Site)
 	virtual := infrastructure.EndpointType != hostsv1.EndpointLoadBalancer
 	for _, other := range others {
+		if other.Spec.Site != infrastructure.Site {
+			continue
+		}
 		taken := other.Spec.ControlPlaneEndpoint
 		if taken == endpoint || taken.Host == endpoint.Host && (virtual || other.Spec.EndpointType != hostsv1.EndpointLoadBalancer) {
 			if other.Namespace != cluster.Namespace {

@@ -32,7 +32,8 @@ func isAt(host *hostsv1.Host, endpoint string) bool {
 func Unreserved(all []hostsv1.Host, others []hostsv1.HostCluster) []hostsv1.Host {
 	return slices.DeleteFunc(slices.Clone(all), func(host hostsv1.Host) bool {
 		return slices.ContainsFunc(others, func(other hostsv1.HostCluster) bool {
-			return other.Spec.EndpointType == hostsv1.EndpointHost && other.Namespace == host.Namespace && isAt(&host, other.Spec.ControlPlaneEndpoint.Host)
+			return other.Spec.EndpointType == hostsv1.EndpointHost && other.Namespace == host.Namespace && other.Spec.Site == host.Spec.Site &&
+				isAt(&host, other.Spec.ControlPlaneEndpoint.Host)
 		})
 	})
 }
@@ -62,7 +63,7 @@ func (n Need) Fixed() bool { return n.ControlPlane && n.EndpointHost != "" }
 
 // explainFixed is Explain for such a machine, which no further Host would help.
 func (n Need) explainFixed(all []hostsv1.Host) string {
-	at := slices.IndexFunc(all, func(host hostsv1.Host) bool { return isAt(&host, n.EndpointHost) })
+	at := slices.IndexFunc(all, func(host hostsv1.Host) bool { return isAt(&host, n.EndpointHost) && host.Spec.Site == n.site })
 	switch {
 	case at < 0:
 		return "no Host has the cluster's endpoint " + n.EndpointHost + "; add one at that address with slipway host add"

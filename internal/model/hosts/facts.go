@@ -27,7 +27,14 @@ type Facts struct {
 	ClockOffset time.Duration
 	Swap        bool
 	NoLogind    bool // or no D-Bus, by which the kubelet reaches it
-	// Firewalls and Runtimes are names of services or programs, Leftovers are paths, and Ports are Kubernetes' ports in use.
+	// Chains belong to other rule sets than those of ufw and firewalld.
+	Chains []Chain
+	// Admitted are the nodes in Slipway's rules, and RulesDigest identifies these while they are kept in effect.
+	Admitted    []string
+	RulesDigest string
+	// Joined is true after kubeadm has configured the kubelet.
+	Joined bool
+	// Firewalls are those that Slipway can neither open nor try. Runtimes are programs, Leftovers are paths, and Ports are Kubernetes' ports in use.
 	Firewalls, Runtimes, Leftovers []string
 	Ports                          []int
 	NoDefaultRoute                 bool

@@ -36,7 +36,7 @@ type Need struct {
 	// Ranges are the addresses of Pods and Services.
 	Ranges []netip.Prefix
 
-	cluster, identity string
+	cluster, identity, site string
 	// network is an address in the network of the nodes. It and endpoint are invalid if they are unknown.
 	network, endpoint netip.Addr
 	// defaultNetwork is true with Slipway's Pod network, and oneNetwork if its agents may lack the tunnel.
@@ -49,6 +49,7 @@ type Need struct {
 func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
 	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
+	need.site = infrastructure.Site
 	// The manifest with policies names a series of agents that all have the tunnel. They stay when policies are disabled.
 	need.oneNetwork = need.defaultNetwork && keys.Value(cluster, addons.PoliciesAnnotation) == "" && !keys.Switch(cluster, SubnetsAnnotation, false)
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
@@ -106,6 +107,9 @@ func Busy(host *hostsv1.Host) string {
 // Mismatch returns why a Host does not meet the requirements, in words that follow its name; empty if it does. It judges a Host that
 // has never answered by its spec alone.
 func (n Need) Mismatch(host *hostsv1.Host) string {
+	if host.Spec.Site != n.site {
+		return fmt.Sprintf("at the site %q, not %q", host.Spec.Site, n.site)
+	}
 	for _, selector := range []*metav1.LabelSelector{n.ClusterSelector, n.HostSelector} {
 		if selector == nil {
 			continue

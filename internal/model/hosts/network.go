@@ -106,7 +106,7 @@ func (n Need) commonNetwork(all []hostsv1.Host, counts func(*hostsv1.Host) bool)
 	var found []netip.Prefix
 	sizes := map[netip.Prefix]int{}
 	for i := range all {
-		if address := n.address(&all[i]); address.IsValid() && counts(&all[i]) {
+		if address := n.address(&all[i]); address.IsValid() && all[i].Spec.Site == n.site && counts(&all[i]) {
 			found = append(found, address)
 			sizes[address.Masked()]++
 		}
@@ -156,4 +156,19 @@ func (n Need) networkMismatch(host *hostsv1.Host) string {
 		}
 	}
 	return ""
+}
+
+// AtSite returns the Hosts among which an address means the same.
+func AtSite(all []hostsv1.Host, site string) []hostsv1.Host {
+	return slices.DeleteFunc(slices.Clone(all), func(host hostsv1.Host) bool { return host.Spec.Site != site })
+}
+
+// Serving returns the Hosts that machines of a cluster use.
+func Serving(all []hostsv1.Host, cluster string) []hostsv1.Host {
+	return slices.DeleteFunc(slices.Clone(all), func(host hostsv1.Host) bool { return !serves(&host, cluster) })
+}
+
+// ThroughSSH reports whether the API of a cluster is reached through its Hosts.
+func ThroughSSH(all []hostsv1.Host, cluster string) bool {
+	return slices.ContainsFunc(all, func(host hostsv1.Host) bool { return serves(&host, cluster) && host.Spec.Jump != nil })
 }

@@ -26,7 +26,8 @@ type PortTrial struct {
 	From   string
 	Closed []int
 	// Reached is true if any connection succeeded, if only that to sshd.
-	Reached bool
+	Reached   bool
+	ClosedUDP []int
 }
 
 // Peers returns the Hosts from which the ports of one are tried: the next ones in its network that answer, and for a node only Hosts of
@@ -38,7 +39,7 @@ func Peers(host *hostsv1.Host, system hostsv1.HostSystem, all []hostsv1.Host) (p
 		other := &all[(start+i)%len(all)]
 		address := NodeAddress(other.Status.System).Addr()
 		// Behind another jump host, the same addresses can be another network.
-		related := own.Contains(address) && jumpAddress(other) == jumpAddress(host)
+		related := own.Contains(address) && jumpAddress(other) == jumpAddress(host) && other.Spec.Site == host.Spec.Site
 		if claim := host.Spec.Claim; claim != nil {
 			related = serves(other, claim.Cluster)
 		}
@@ -70,7 +71,7 @@ func HasFirewall(host *hostsv1.Host) bool {
 // nodes. From outside, only the API server of the only Host must be reachable: one of several may become a worker.
 func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv1.Finding {
 	f := &findings{ignored: host.Spec.IgnoreChecks}
-	works := slices.ContainsFunc(facts.Trials, func(trial PortTrial) bool { return len(trial.Closed) == 0 })
+	works := slices.ContainsFunc(facts.Trials, func(trial PortTrial) bool { return len(trial.Closed) == 0 && len(trial.ClosedUDP) == 0 })
 	address, remedy := NodeAddress(facts.System).Addr(), "allow all traffic among the hosts in their firewalls and in the network"
 	if host.Spec.Claim == nil && len(facts.System.OtherAddresses) > 0 {
 		remedy += ", or select another interface with slipway host add --node-address"
@@ -84,8 +85,17 @@ func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv
 		if works || trial.From == "" && (several || host.Spec.Claim != nil || host.Spec.Jump != nil || !slices.Contains(trial.Closed, 6443)) {
 			report = f.warn
 		}
-		switch ports := strings.Trim(fmt.Sprint(trial.Closed), "[]"); {
+		ports, source := portsText(trial.Closed), NodeAddress(facts.System).Masked()
+		if len(trial.ClosedUDP) > 0 {
+			ports = strings.TrimSpace(ports + " UDP " + portsText(trial.ClosedUDP))
+		}
+		if at := slices.IndexFunc(others, func(other hostsv1.Host) bool { return other.Name == trial.From }); at >= 0 {
+			source = NodeAddress(others[at].Status.System).Masked()
+		}
+		switch rules := missingInput(facts, trial, source); {
 		case ports == "":
+		case rules != "" && trial.From != "":
+			report(hostsv1.CheckFirewall, fmt.Sprintf("a firewall blocks the ports %s of %s from %s", ports, address, from), rules)
 		case trial.From == "":
 			report(hostsv1.CheckFirewall, fmt.Sprintf("a firewall blocks the ports %s of %s from %s", ports, address, from),
 				"open 6443 for the management cluster, and "+remedy)

@@ -78,7 +78,7 @@ func classDefaults(cluster *clusterv1.Cluster) Values {
 	of := func(text string) Value { return Value{text, clusterv1.ClusterClassKind + "/" + name} }
 	values := Values{Provider: of(DefaultNetwork), Policies: of("true"), Workerless: of("true"), Addons: of("storage,load-balancer,metrics")}
 	if name == builtin.Hosts {
-		values[Addons] = of("storage,metrics")
+		values[Addons], values[hosts.ClosePortsSetting] = of("storage,metrics"), of("true")
 	}
 	if labelled && network != hosts.DefaultNetwork || keys.Switch(cluster, addons.OwnNetworkAnnotation, true) {
 		values[Provider] = of(OwnNetwork)

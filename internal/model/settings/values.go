@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -127,7 +128,8 @@ func Of(object *configv1.ClusterSettings) Values {
 		}
 	}
 	for field, on := range map[string]*bool{
-		Policies: spec.Network.Policies, SafeDefaults: spec.SafeDefaults, Workerless: spec.RunPodsWithoutWorkers,
+		hosts.ClosePortsSetting: spec.Network.CloseInternalPorts,
+		Policies:                spec.Network.Policies, SafeDefaults: spec.SafeDefaults, Workerless: spec.RunPodsWithoutWorkers,
 		moves: spec.Volumes.MoveWithRollouts, outage: spec.Volumes.AllowOutage,
 	} {
 		if on != nil {

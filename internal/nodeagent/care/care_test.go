@@ -11,11 +11,14 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
@@ -183,5 +186,22 @@ ports: [{name: probe, containerPort: %d}], readinessProbe: {httpGet: {scheme: HT
 	}
 	if want := []string{"kubelet", "", node.APIServer, ""}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestNoRebootDuringPackageWork(t *testing.T) {
+	h := newTestHost(t)
+	h.write(packageLocks[0], "")
+	file, _ := os.OpenFile(h.tree.At(packageLocks[0]), os.O_RDWR, 0)
+	defer file.Close()
+	lock := func() error { return unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}) }
+	unlock := h.care().lockPackages()
+	during := lock()
+	if unlock(); during == nil || lock() != nil {
+		t.Fatal("a package manager can start during a reboot, or not afterwards")
+	}
+	if h.care().report("").Busy == "" || h.run("reboot", "a-b.1", "") == nil || h.run("reboot-unit", "a-b.1", "") == nil ||
+		slices.Contains(h.log, "systemctl reboot") {
+		t.Errorf("the commands are %.50q", h.log)
 	}
 }

@@ -38,12 +38,21 @@ func (c care) startReboot(id string) {
 		c.Failf("the host does not reboot: %s", last.Cause)
 	}
 	c.refuseDuringPatch()
+	if work := c.busy(); work != "" {
+		c.Failf("the host does not reboot: %s", work)
+	}
 	c.startUnit(protocol.RebootUnit, "reboot-unit", id, resume)
 }
 
 // reboot runs until the shutdown ends it. On a worker, the kubelet delays that for its Pods.
 func (c care) reboot(id string, server APIServer) {
 	c.Sleep(500 * time.Millisecond) // for the answer to the request
+	// Work may have begun since the request. The permission to stop a control plane is too old after a wait.
+	defer c.lockPackages()()
+	if work := c.busy(); work != "" {
+		c.Failf("the host does not reboot: %s", work)
+		return
+	}
 	if c.Has(node.Manifest(node.Manifests, node.APIServer)) {
 		c.stopControlPlane(server)
 	}

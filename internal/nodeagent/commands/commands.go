@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeagent/care"
 	"github.com/slipway-project/slipway/internal/nodeagent/failover"
+	"github.com/slipway-project/slipway/internal/nodeagent/firewall"
 	"github.com/slipway-project/slipway/internal/nodeagent/heal"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
@@ -24,7 +25,7 @@ import (
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
-	"  install-failover | failover | reinstall ADDON | volume |\n" +
+	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | relay ADDRESS |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -62,14 +63,27 @@ func run(args []string) error {
 	if len(args) == 3 && args[0] == "import" {
 		return host.Import(args[1], args[2])
 	}
-	if len(args) == 2 && args[0] == "reinstall" {
-		reinstall.Addon(n, args[1])
-		return n.Err
+	if len(args) == 2 {
+		return runWithArgument(n, args[0], args[1])
 	}
 	if len(args) != 1 {
 		return errors.New(usage)
 	}
 	return runWithoutArguments(host, n, args[0])
+}
+
+func runWithArgument(n *node.Node, command, argument string) error {
+	switch command {
+	case "reinstall":
+		reinstall.Addon(n, argument)
+	case "firewall":
+		firewall.Run(n, argument, os.Stdin)
+	case "relay":
+		return relay(argument)
+	default:
+		return errors.New(usage)
+	}
+	return n.Err
 }
 
 func runWithoutArguments(host *jobs.Host, n *node.Node, command string) error {

@@ -134,6 +134,9 @@ func (h *Host) installedFiles(s settings) (files, links map[string]string, err e
 		return nil, nil, advice{errors.New("the node archive names no pause image"), `Run "slipway image build --hosts" again.`}
 	}
 	files, links = configuration(s, pauseImage), map[string]string{}
+	if h.tree.Exists("/etc/needrestart/conf.d") {
+		files["/etc/needrestart/conf.d/slipway.conf"] = needrestartConfig
+	}
 	for from, to := range map[string]string{binFolder: "/usr/local/bin", programFolder + "/cni": pluginFolder} {
 		for _, program := range h.tree.Glob(from + "/*") {
 			links[to+"/"+filepath.Base(program)] = program

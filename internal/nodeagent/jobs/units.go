@@ -105,6 +105,9 @@ ManageForeignRoutes=no
 ManageForeignRoutingPolicyRules=no
 `
 
+// needrestartConfig keeps an update of a library from restarting a bootstrap, an update or a patch in its middle.
+const needrestartConfig = "$nrconf{override_rc}{qr(^slipway-)} = 0;\n"
+
 const containerdConfig = `version = 4
 imports = ["/etc/containerd/conf.d/*.toml"]
 

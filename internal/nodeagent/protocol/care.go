@@ -16,6 +16,8 @@ type Care struct {
 	RebootRequired bool
 	// Starting names the first service of the node that does not answer; empty if all do.
 	Starting string
+	// Busy names a package manager or another program that a reboot must wait for; empty for none.
+	Busy string
 	// Patch is empty, Running, Succeeded or Failed. Problem explains the last, without any output of the command.
 	Patch, Problem string
 }

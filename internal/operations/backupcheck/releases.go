@@ -78,7 +78,8 @@ func hasChanged(ctx context.Context, planner changes.Planner, release *helmv1.He
 	}
 	ctx, done := context.WithTimeout(ctx, readTimeout)
 	defer done()
-	state, err := planner.Charts.Helm.State(ctx, helm.Target{Kubeconfig: secret.Data[credentials.KubeconfigKey], Namespace: record.Namespace, Name: record.Name})
+	kubeconfig := planner.Route(ctx, client.ObjectKey{Namespace: key.Namespace, Name: release.Spec.ClusterRef.Name}, secret.Data[credentials.KubeconfigKey])
+	state, err := planner.Charts.Helm.State(ctx, helm.Target{Kubeconfig: kubeconfig, Namespace: record.Namespace, Name: record.Name})
 	if release.DeletionTimestamp != nil { // it may have been installed again since, and would be uninstalled
 		return err == nil && state.Status == helm.StatusDeployed, nil
 	}

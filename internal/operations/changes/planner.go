@@ -112,6 +112,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	}
 	notes = append(notes, proposal.Forecast.Notes...)
 	namespaces := map[string]bool{}
+	p.Charts.Route = p.Route
 	reader := &planReader{Reader: p.Client, namespaces: namespaces}
 	proposal.basis = newBasis(reader, p.only, p.Index)
 	question := simulate.ForecastOptions{

@@ -109,3 +109,11 @@ func (p Planner) UpdatedMachines(ctx context.Context) (updated []*clusterv1.Mach
 	})
 	return updated, ctx.Err()
 }
+
+// Route returns a kubeconfig that works until the context ends, also for a cluster behind a jump host.
+func (p Planner) Route(ctx context.Context, cluster client.ObjectKey, kubeconfig []byte) []byte {
+	if p.Connect == nil {
+		return kubeconfig
+	}
+	return engine.Route(ctx, p.Connect(ctx, p.Client), cluster, kubeconfig)
+}

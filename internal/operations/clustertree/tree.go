@@ -259,3 +259,11 @@ func (t Tree) MachinesOfDeployment(deployment metav1.Object) []clusterv1.Machine
 	}
 	return list
 }
+
+// ThroughSSH reports whether the API of an infrastructure cluster, which may be nil, is behind a jump host.
+func ThroughSSH(infrastructure *unstructured.Unstructured) (through bool) {
+	if infrastructure != nil && infrastructure.GetKind() == HostClusterKind.Kind {
+		through, _, _ = unstructured.NestedBool(infrastructure.Object, "status", "throughSSH")
+	}
+	return through
+}

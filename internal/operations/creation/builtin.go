@@ -46,7 +46,7 @@ func (r builtinReader) Get(ctx context.Context, key client.ObjectKey, into clien
 // ValidateForClass is Validate for a Cluster of a class. It turns the given flags into variables of a built-in class, and refuses them for others.
 func (r Request) ValidateForClass(class string, given func(flag string) bool) (spec Spec, values []string, err error) {
 	provider := map[string]string{builtin.Hosts: ProviderHosts, builtin.Containers: ProviderDocker, builtin.Memory: ProviderMemory}[path.Base(class)]
-	for _, flag := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector", "cert-name"} {
+	for _, flag := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector", "site", "cert-name"} {
 		if given(flag) && (provider == "" || flag == "provider" && r.Provider != provider) {
 			return spec, nil, operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", flag)
 		}
@@ -61,6 +61,9 @@ func (r Request) ValidateForClass(class string, given func(flag string) bool) (s
 	}
 	if len(spec.CertNames) > 0 {
 		values = append(values, "certNames="+valueText(spec.CertNames))
+	}
+	if r.Site != "" {
+		values = append(values, "site="+r.Site)
 	}
 	if r.Endpoint != "" {
 		at := spec.Hosts.ControlPlaneEndpoint

@@ -31,6 +31,8 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 	switch {
 	case r.Provider != ProviderHosts && (r.Endpoint != "" || r.LoadBalancer || r.HostSelector != ""):
 		return nil, operations.UsageErrorf("--endpoint, --load-balancer and --host-selector are for clusters on Hosts; add --provider hosts")
+	case r.Site != "" && (r.Provider != ProviderHosts || len(validation.IsDNS1123Label(r.Site)) > 0):
+		return nil, operations.UsageErrorf("--site needs --provider hosts, and a name that slipway host add --site has given")
 	case r.Provider != ProviderHosts:
 		return nil, nil
 	case r.Image != "":
@@ -62,6 +64,7 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 		return nil, operations.UsageErrorf("--endpoint: a virtual IP must be an IPv4 address of the hosts' network, not %q; for a load balancer, add --load-balancer",
 			endpoint.Host)
 	}
+	spec.Site = r.Site
 	if spec.HostSelector, err = parseSelector(r.HostSelector); err != nil {
 		return nil, operations.UsageErrorf("--host-selector: %s; write it as for kubectl, such as rack=a,disk!=slow", err)
 	}

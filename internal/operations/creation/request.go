@@ -31,10 +31,10 @@ type Request struct {
 	// CertNames are lists of names and addresses for the certificate of the API server.
 	CertNames []string
 	Pods
-	// Endpoint, LoadBalancer and HostSelector are for ProviderHosts.
-	Endpoint, HostSelector string
-	LoadBalancer           bool
-	ofClass                bool
+	// Endpoint, LoadBalancer, HostSelector and Site are for ProviderHosts.
+	Endpoint, HostSelector, Site string
+	LoadBalancer                 bool
+	ofClass                      bool
 }
 
 // The infrastructure providers of slipway create cluster.

@@ -3,6 +3,7 @@
 package equipment
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -15,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 // use is a range that a load balancer must avoid.
@@ -38,8 +40,8 @@ func usesOf(by string, texts ...string) (uses []use) {
 }
 
 // CheckAddresses refuses addresses of a Cluster's load balancer that have another use, and an endpoint that another load balancer has. It
-// returns the subnet of Hosts that contains the addresses; empty if there is none.
-func CheckAddresses(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, endpoint string) (subnet string, _ error) {
+// returns the subnet of Hosts that contains the addresses; empty if there is none. A Cluster that exists has the site of its HostCluster.
+func CheckAddresses(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, endpoint, site string) (subnet string, _ error) {
 	var clusters clusterv1.ClusterList
 	var endpoints hostsv1.HostClusterList
 	var all hostsv1.HostList
@@ -52,6 +54,17 @@ func CheckAddresses(ctx context.Context, c client.Reader, cluster *clusterv1.Clu
 			return "", fmt.Errorf("list the addresses in use: %w", err)
 		}
 	}
+	siteOf := func(cluster *clusterv1.Cluster) string {
+		for _, one := range endpoints.Items {
+			if one.Namespace == cluster.Namespace && one.Name == cluster.Spec.InfrastructureRef.Name {
+				return one.Spec.Site
+			}
+		}
+		return ""
+	}
+	site = cmp.Or(siteOf(cluster), site)
+	clusters.Items = slices.DeleteFunc(clusters.Items, func(other clusterv1.Cluster) bool { return siteOf(&other) != site })
+	endpoints.Items = slices.DeleteFunc(endpoints.Items, func(other hostsv1.HostCluster) bool { return other.Spec.Site != site })
 	own, blocks := usesOf("the cluster's endpoint", endpoint), cluster.Spec.ClusterNetwork
 	uses := slices.Concat(own, usesOf("the range of Pods", blocks.Pods.CIDRBlocks...), usesOf("the range of Services", blocks.Services.CIDRBlocks...))
 	for _, other := range clusters.Items {
@@ -69,7 +82,7 @@ func CheckAddresses(ctx context.Context, c client.Reader, cluster *clusterv1.Clu
 	if cluster.Annotations[addons.AddressesAnnotation] == "" {
 		return "", nil
 	}
-	subnet, err := place(cluster.Annotations[addons.AddressesAnnotation], uses, all.Items)
+	subnet, err := place(cluster.Annotations[addons.AddressesAnnotation], uses, hosts.AtSite(all.Items, site))
 	if err != nil {
 		return "", fmt.Errorf("--load-balancer-addresses: %w", err)
 	}

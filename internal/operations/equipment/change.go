@@ -123,7 +123,7 @@ func (c Change) Write(ctx context.Context, api client.Client, tree clustertree.T
 		}
 		changed, err := c.Apply(tree)
 		if err == nil && c.Addresses != "" {
-			changed.Annotations[addons.SubnetAnnotation], err = CheckAddresses(ctx, api, changed, changed.Spec.ControlPlaneEndpoint.Host)
+			changed.Annotations[addons.SubnetAnnotation], err = CheckAddresses(ctx, api, changed, changed.Spec.ControlPlaneEndpoint.Host, "")
 		}
 		if err == nil {
 			err = api.Patch(ctx, changed, client.MergeFromWithOptions(tree.Cluster, client.MergeFromWithOptimisticLock{}), operations.FieldOwner)

@@ -42,11 +42,11 @@ func TestCheckAddresses(t *testing.T) {
 	} {
 		cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{addons.AddressesAnnotation: text}}}
 		cluster.Spec.ClusterNetwork.Pods.CIDRBlocks = []string{"10.244.0.0/16"}
-		if got := fmt.Sprintln(CheckAddresses(t.Context(), neighbours{}, cluster, "10.0.0.100")); !strings.Contains(got, want) {
+		if got := fmt.Sprintln(CheckAddresses(t.Context(), neighbours{}, cluster, "10.0.0.100", "")); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s", text, got)
 		}
 	}
-	if _, err := CheckAddresses(t.Context(), neighbours{}, &clusterv1.Cluster{}, "10.0.0.70"); err == nil {
+	if _, err := CheckAddresses(t.Context(), neighbours{}, &clusterv1.Cluster{}, "10.0.0.70", ""); err == nil {
 		t.Error("an endpoint may be an address of another load balancer")
 	}
 }

@@ -90,7 +90,8 @@ func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host,
 		if host.Name == a.request.Name {
 			return host.DeepCopy(), nil
 		}
-		if jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination) {
+		if jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination) ||
+			jump != nil && host.Spec.Jump == nil && a.request.Site != "" && a.request.Site != host.Spec.Site {
 			continue
 		}
 		if found != nil {

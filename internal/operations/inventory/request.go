@@ -26,9 +26,9 @@ type AddRequest struct {
 	KeyFile, JumpKeyFile string
 	Name                 string
 	// Labels have the form KEY=VALUE.
-	Labels                     []string
-	FailureDomain, NodeAddress string
-	IgnoreChecks               []string
+	Labels                           []string
+	Site, FailureDomain, NodeAddress string
+	IgnoreChecks                     []string
 	// AcceptNewKeys trusts unknown host keys. HostKeys are fingerprints to trust, also of changed keys.
 	AcceptNewKeys bool
 	HostKeys      []string
@@ -48,6 +48,8 @@ func (r AddRequest) Validate() error {
 		return operations.UsageErrorf("--name: %q is not a valid name for a Host: use lower-case letters, digits, '-' and '.'", r.Name)
 	case r.NodeAddress != "" && (err != nil || !address.Is4()):
 		return operations.UsageErrorf("--node-address: %q is not an IPv4 address, such as 10.0.0.5", r.NodeAddress)
+	case r.Site != "" && len(validation.IsDNS1123Label(r.Site)) > 0:
+		return operations.UsageErrorf("--site: use at most 63 lower-case letters, digits and hyphens")
 	case len(r.FailureDomain) > 256:
 		return operations.UsageErrorf("--failure-domain: use at most 256 characters")
 	}

@@ -24,6 +24,9 @@ func (a *addition) store(ctx context.Context, c *candidate) error {
 		!strings.HasPrefix(c.existing.Status.System.NodeAddress, a.request.NodeAddress+"/") {
 		return fmt.Errorf("Host %s has a node, whose address cannot change; omit --node-address", c.existing.Name)
 	}
+	if c.existing != nil && c.existing.Spec.Claim != nil && a.request.Site != "" && a.request.Site != c.existing.Spec.Site {
+		return fmt.Errorf("Host %s has a node, whose site cannot change; omit --site", c.existing.Name)
+	}
 	if err := a.storeKey(ctx, c.key); err != nil {
 		return err
 	}
@@ -52,7 +55,7 @@ func (a *addition) store(ctx context.Context, c *candidate) error {
 			return fmt.Errorf("create Host %s: %w", name, err)
 		}
 		// Another command has added the same host meanwhile.
-		if sameServer(host.Spec.SSHServer, c.destination) && host.Spec.HostKey == c.remote().HostKey {
+		if sameServer(host.Spec.SSHServer, c.destination) && host.Spec.HostKey == c.remote().HostKey && host.Spec.Site == a.request.Site {
 			c.existing = host
 			return a.update(ctx, c)
 		}
@@ -78,6 +81,7 @@ func (a *addition) fill(host *hostsv1.Host, c *candidate) {
 		spec.Jump = new(c.jump.spec())
 	}
 	spec.NodeAddress, spec.FailureDomain = cmp.Or(r.NodeAddress, spec.NodeAddress), cmp.Or(r.FailureDomain, spec.FailureDomain)
+	spec.Site = cmp.Or(r.Site, spec.Site)
 	for _, check := range r.IgnoreChecks {
 		if !slices.Contains(spec.IgnoreChecks, hostsv1.Check(check)) {
 			spec.IgnoreChecks = append(spec.IgnoreChecks, hostsv1.Check(check))
@@ -95,6 +99,9 @@ func (a *addition) possibleNames(c *candidate) []string {
 		return []string{a.request.Name}
 	}
 	address := strings.Trim(strings.NewReplacer(":", "-", "_", "-").Replace(strings.ToLower(c.address)), "-.")
+	if a.request.Site != "" {
+		address = a.request.Site + "-" + address
+	}
 	return slices.DeleteFunc([]string{c.hostname, address, fmt.Sprintf("%s-%d", address, c.port)}, func(name string) bool {
 		return len(validation.IsDNS1123Subdomain(name)) > 0 || name == "localhost" || strings.HasPrefix(name, "localhost.")
 	})

@@ -85,6 +85,9 @@ func mayClaim(u *unit, machine, host *object) bool {
 		return false
 	}
 	cluster := infrastructureOf(u)
+	if cluster != nil && text(cluster.Object, "spec", "site") != text(host.Object, "spec", "site") {
+		return false
+	}
 	return matches(field(machine.Object, "spec", "hostSelector"), host) && (cluster == nil || matches(field(cluster.Object, "spec", "hostSelector"), host))
 }
 

@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/providers/probe"
 )
@@ -27,7 +28,7 @@ func questionFor(destination move.Destination) probe.Question {
 	}
 	host, _, _ := unstructured.NestedString(cluster.Object, "spec", "controlPlaneEndpoint", "host")
 	port, _, _ := unstructured.NestedInt64(cluster.Object, "spec", "controlPlaneEndpoint", "port")
-	serves := host != "" && port != 0 && hasReached(cluster, "controlPlaneInitialized")
+	serves := host != "" && port != 0 && hasReached(cluster, "controlPlaneInitialized") && !clustertree.ThroughSSH(infrastructure) // Needs has its SSH servers
 	// The listener of a cluster in memory moves with it.
 	if address := net.JoinHostPort(host, strconv.FormatInt(port, 10)); serves && question.Provider != probe.Memory {
 		question.Endpoint = address

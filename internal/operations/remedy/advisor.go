@@ -4,6 +4,7 @@ package remedy
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -102,6 +103,19 @@ var advisersByEvent = map[string]adviser{
 
 // Suggest returns the next steps for a root cause, without the steps that a guard would refuse.
 func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
+	steps, cluster := a.suggestDirect(cause), a.Tree.Cluster
+	if cluster == nil || a.Tree.Infrastructure == nil || !clustertree.ThroughSSH(a.Tree.Infrastructure.Unstructured) {
+		return steps
+	}
+	direct := shell.Command("kubectl --kubeconfig %s ", cluster.Name+".kubeconfig")
+	for i := range steps {
+		steps[i].Text = strings.ReplaceAll(steps[i].Text, direct,
+			shell.Command("slipway tunnel %s%s -- kubectl ", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
+	}
+	return slices.DeleteFunc(steps, func(step Suggestion) bool { return step == a.runInWorkload("")[0] })
+}
+
+func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	switch {
 	case cause.Condition.Reason == diagnosis.ControllersStoppedReason:
 		return []Suggestion{advice("bring the controllers back:"), {Text: a.Tree.StartControllers, Command: true}}

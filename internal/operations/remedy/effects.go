@@ -34,6 +34,8 @@ type Command struct {
 
 const kubectlPrefix = `^kubectl (--kubeconfig \S+ )?(-n \S+ )?`
 
+var throughTunnel = regexp.MustCompile(`slipway tunnel \S+ (-n \S+ )?-- kubectl `)
+
 // effects are ordered: the first match decides.
 var effects = []struct {
 	effect  Effect
@@ -55,6 +57,7 @@ var effects = []struct {
 
 // EffectOf returns Manual for an unknown command, so that no program runs it unasked.
 func EffectOf(command string) Effect {
+	command = throughTunnel.ReplaceAllString(command, "kubectl --kubeconfig file ")
 	for _, known := range effects {
 		if known.pattern.MatchString(command) {
 			return known.effect

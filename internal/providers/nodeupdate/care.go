@@ -58,6 +58,6 @@ func (c Care) Report(ctx context.Context, machine *clusterv1.Machine, patchID st
 	}
 	return hostcare.Report{
 		BootID: fmt.Sprintf("%.100s", found.BootID), RebootRequired: found.RebootRequired, Starting: fmt.Sprintf("%.100s", found.Starting),
-		Patch: hostcare.PatchState(found.Patch), Problem: fmt.Sprintf("%.400s", found.Problem),
+		Patch: hostcare.PatchState(found.Patch), Problem: fmt.Sprintf("%.400s", found.Problem), Busy: fmt.Sprintf("%.100s", found.Busy),
 	}, nil
 }

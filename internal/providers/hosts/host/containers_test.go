@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -51,7 +52,8 @@ var realFaults = []struct {
 	{name: "last rule", cause: wall("input", onlySSH) + hideNft, repair: removeWall, want: "Error a firewall blocks the ports 2379 2380 6443 10250"},
 	{name: "last rule, alone", alone: true, cause: wall("input", onlySSH) + hideNft, repair: removeWall, want: "Error a firewall blocks the ports 2379"},
 	{name: "one port", cause: wall("input", "ip saddr PEER tcp dport 2380 reject with tcp reset"), repair: removeWall, want: "the ports 2380 of"},
-	{name: "forwarding", cause: wall("forward", "counter reject"), repair: removeWall, want: "nftables with a last rule"},
+	{name: "forwarding", cause: wall("forward", "counter reject"), repair: removeWall, want: "nft insert rule inet wall c ip daddr"},
+	{name: "own rules", cause: wall("input", onlySSH), repair: removeWall, want: "2379 2380 6443 7947 10250 10280 UDP 7947 8483"},
 	{name: "no answer", cause: wall("input", "ip saddr PEER reject with tcp reset"), repair: removeWall, want: "Error no connection arrives from Host b"},
 	{name: "noexec", cause: "mount -o bind,noexec /opt /opt", repair: "umount /opt", want: "Error programs cannot run from /opt"},
 	{name: "read-only", cause: "mount -o bind,ro /usr/local /usr/local", repair: "umount /usr/local", want: "Error root cannot create files in /usr/local/bin"},
@@ -93,6 +95,12 @@ func TestFaultsOfRealHosts(t *testing.T) {
 		got := fmt.Sprint(check(s).Findings)
 		if !strings.Contains(got, fault.want) || fault.want == "" && (strings.Contains(got, "Error") || strings.Contains(got, "Firewall")) {
 			t.Errorf("%s: got %s, want %q", fault.name, got, fault.want)
+		}
+		if rules := regexp.MustCompile(`nft insert[^"]*`).FindAllString(got, -1); rules != nil {
+			a.MustRun(t, strings.Join(rules, "\n"))
+			if got := fmt.Sprint(check(s).Findings); strings.Contains(got, "Firewall") {
+				t.Errorf("%s: after %q: %s", fault.name, rules, got)
+			}
 		}
 		a.MustRun(t, fault.repair)
 	}

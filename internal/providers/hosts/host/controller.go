@@ -21,7 +21,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 	observer := &observer{remote: remote}
 	return engine.Controller[Snapshot, hostsv1.HostStatus]{
 		Name: "host", Kind: hosts.HostKind,
-		Inputs: []engine.Input{
+		Inputs: append([]engine.Input{
 			engine.For(&hostsv1.Host{}),
 			engine.Watches(&hostsv1.Host{}, comparedHosts).WhenChanged(func(host client.Object) string { return identity(host.(*hostsv1.Host)) }),
 			engine.Watches(&hostsv1.HostMachine{}, func(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {
@@ -32,7 +32,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 			}).WhenChanged(func(machine client.Object) string { return fmt.Sprint(machine.GetGeneration()) }),
 			// Keys, which the operations read.
 			engine.ReadsUncached(&corev1.Secret{}),
-		},
+		}, firewallInputs()...),
 		Outputs: []engine.Output{engine.Writes(hosts.HostKind, "patch", "patch status"), engine.Operates(operations.System)},
 		Observe: observer.observe,
 		Object: func(s Snapshot) client.Object {
@@ -66,7 +66,9 @@ func comparedHosts(ctx context.Context, reader engine.Reader, object client.Obje
 func invariants(s Snapshot, decided plan.Plan[hostsv1.HostStatus]) []string {
 	var violations []string
 	for _, action := range decided.Actions {
-		if claim := s.Host.Spec.Claim; action.Verb() == "operate" && (claim == nil || claim.Phase == hostsv1.ClaimActive) {
+		operate, operates := action.(plan.Operate)
+		_, admits := operate.Operation.(operations.SetFirewall)
+		if claim := s.Host.Spec.Claim; operates && !admits && (claim == nil || claim.Phase == hostsv1.ClaimActive) {
 			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose claim has ended", action))
 		}
 	}

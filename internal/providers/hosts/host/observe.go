@@ -3,6 +3,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hosts"
@@ -27,7 +29,10 @@ type Snapshot struct {
 	// Others are the Hosts of the namespace, sorted by name.
 	Others []hostsv1.Host
 	// Machine is the HostMachine that has made the Host's active claim; nil if there is none.
-	Machine     *hostsv1.HostMachine
+	Machine *hostsv1.HostMachine
+	// Cluster is that of the Machine; may be nil. Nodes has the addresses of its Nodes, if the host has rules and they can be read.
+	Cluster     *clusterv1.Cluster
+	Nodes       []string
 	Inspection  Inspection
 	LastFailure *plan.Failure
 }
@@ -72,7 +77,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 			s.Machine, err = readHolder(ctx, reader.APIReader(), host)
 		}
 	}
-	if err != nil {
+	if err = cmp.Or(err, observeCluster(ctx, reader, &s)); err != nil {
 		return s, err
 	}
 	s.Inspection = o.inspect(ctx, s)
@@ -96,7 +101,8 @@ func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 	if value, ok := o.inspections.Load(key); ok {
 		saved = value.(savedInspection)
 		s.Inspection = saved.Inspection
-		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) && !gainedPeer(s) {
+		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) &&
+			!rulesAreDue(s) && !gainedPeer(s) {
 			return saved.Inspection
 		}
 	}

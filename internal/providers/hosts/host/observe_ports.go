@@ -22,7 +22,7 @@ func trialsHold(s Snapshot, facts hosts.Facts) bool {
 }
 
 func anyClosed(facts hosts.Facts) bool {
-	return slices.ContainsFunc(facts.Trials, func(trial hosts.PortTrial) bool { return len(trial.Closed) > 0 })
+	return slices.ContainsFunc(facts.Trials, func(trial hosts.PortTrial) bool { return len(trial.Closed)+len(trial.ClosedUDP) > 0 })
 }
 
 // withTrials adds the trials of ports for a host that is free or has a node. It repeats a failure with new facts, because the host or a
@@ -31,6 +31,11 @@ func (o *observer) withTrials(ctx context.Context, s Snapshot, facts hosts.Facts
 	prober, canTry := o.remote.(operations.PortProber)
 	peers, alone := hosts.Peers(s.Host, facts.System, s.Others)
 	free := s.Host.Spec.Claim == nil && facts.ClaimID == ""
+	// The ports of a free host with ufw or firewalld open with its claim.
+	s.Inspection = Inspection{Facts: facts}
+	if free && facts.System.Firewall != "" && hosts.MayOpen(s.Host) || rulesAreDue(s) {
+		return facts, nil
+	}
 	if !canTry || !free && (s.Machine == nil || !facts.Installed) || len(peers) == 0 && !alone {
 		return facts, nil
 	}

@@ -26,7 +26,7 @@ func findings(s Snapshot) []hostsv1.Finding {
 		return claimError("the host has a claim that this Host does not know: "+cmp.Or(facts.ClaimOwner, facts.ClaimID),
 			fmt.Sprintf("delete that machine in its management cluster; if that is gone, run slipway host release %s --force", s.Host.Name))
 	case claim == nil:
-		return append(hosts.CheckFree(s.Host, facts, s.Others), hosts.CheckPorts(s.Host, facts, s.Others)...)
+		return append(hosts.CheckFree(s.Host, facts, s.Others), trafficFindings(s)...)
 	case hasClaimFile(s.Machine) && !hasClaim(s):
 		return claimError("the host has lost the claim of HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
 			"delete its Machine to replace it")
@@ -34,7 +34,7 @@ func findings(s Snapshot) []hostsv1.Finding {
 		return claimError("the node of HostMachine "+claim.Machine+" was stopped by a release that this Host does not know, as after a restore",
 			"delete its Machine to replace it")
 	case claim.Phase == hostsv1.ClaimActive:
-		return append(hosts.CheckInUse(s.Host, facts), hosts.CheckPorts(s.Host, facts, s.Others)...)
+		return append(hosts.CheckInUse(s.Host, facts), trafficFindings(s)...)
 	}
 	return nil
 }
@@ -59,10 +59,12 @@ func stateOf(s Snapshot, found []hostsv1.Finding) hostsv1.HostState {
 
 func status(s Snapshot, found []hostsv1.Finding, outcome plan.Outcome) hostsv1.HostStatus {
 	next := hostsv1.HostStatus{
-		State: stateOf(s, found), System: hosts.SystemOf(s.Host, s.Inspection.Facts), Findings: found, Checked: s.Host.Annotations[hostsv1.CheckAnnotation],
+		State: stateOf(s, found), System: hosts.SystemOf(s.Host, s.Inspection.Facts), Findings: found,
+		AdmittedNodes: s.Inspection.Facts.Admitted, Checked: s.Host.Annotations[hostsv1.CheckAnnotation],
 	}
 	reachable := conditions.True(hostsv1.ReachableCondition, "Reachable", "")
 	if problem := s.Inspection.Problem; problem != nil {
+		next.AdmittedNodes = s.Host.Status.AdmittedNodes
 		next.System, reachable = s.Host.Status.System, conditions.False(hostsv1.ReachableCondition, problem.Reason, problem.Error())
 	} else if !hasClaim(s) {
 		next.ForeignClaimID = s.Inspection.Facts.ClaimID

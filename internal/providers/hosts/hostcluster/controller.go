@@ -33,12 +33,13 @@ type Snapshot struct {
 	Hosts   []hostsv1.Host
 	Earlier []hostsv1.HostCluster
 	// Abandoned are the Nodes whose machines are gone and whose kubelets are stopped.
-	Abandoned []corev1.Node
+	Abandoned  []corev1.Node
+	ThroughSSH bool
 }
 
 // Controller returns the controller for HostClusters.
 func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
-	nothing := func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }
+
 	return engine.Controller[Snapshot, hostsv1.HostClusterStatus]{
 		Name: "hostcluster", Kind: kind,
 		Inputs: []engine.Input{
@@ -53,7 +54,11 @@ func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
 				return fmt.Sprint(object.GetGeneration(), paused, hasAPI(object.(*clusterv1.Cluster)))
 			}),
 			// An invalid endpoint is checked again after a pause.
-			engine.Watches(&hostsv1.Host{}, nothing),
+			engine.Watches(&hostsv1.Host{}, func(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+				return engine.KeysWhere(ctx, reader, &hostsv1.HostClusterList{}, func(cluster *hostsv1.HostCluster) bool {
+					return cluster.Status.ThroughSSH != (jumpingCluster(object) != "")
+				}, client.InNamespace(object.GetNamespace()))
+			}).WhenChanged(jumpingCluster),
 			engine.Watches(&hostsv1.HostMachine{}, forMachine).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }),
 			engine.WatchesWorkloadNodes(forNode),
 		},
@@ -84,7 +89,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, client.IgnoreNotFound(err)
 	}
 	if s.Cluster = cluster; provisioned(object) {
-		err := observeAbandoned(ctx, reader, &s)
+		all := &hostsv1.HostList{}
+		err := cmp.Or(observeAbandoned(ctx, reader, &s), reader.List(ctx, all, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy))
+		s.ThroughSSH = hosts.ThroughSSH(all.Items, cluster.Name)
 		return s, err
 	}
 	all, others := &hostsv1.HostList{}, &hostsv1.HostClusterList{}
@@ -95,6 +102,13 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	s.Earlier = slices.DeleteFunc(others.Items, func(other hostsv1.HostCluster) bool { return !provisioned(&other) && byAge(other, *object) >= 0 })
 	slices.SortFunc(s.Earlier, byAge)
 	return s, nil
+}
+
+func jumpingCluster(host client.Object) string {
+	if spec := host.(*hostsv1.Host).Spec; spec.Jump != nil && spec.Claim != nil && spec.Claim.Phase == hostsv1.ClaimActive {
+		return spec.Claim.Cluster
+	}
+	return ""
 }
 
 func byAge(a, b hostsv1.HostCluster) int {

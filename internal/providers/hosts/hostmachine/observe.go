@@ -47,6 +47,8 @@ type Snapshot struct {
 	OtherVersions      []string
 	// NodeNameHolder is another Machine whose Node has the host's name; empty for none.
 	NodeNameHolder string
+	// NotAdmitting is a Host whose firewall lacks the new node; empty for none.
+	NotAdmitting string
 	// EarlierNodes are the Nodes of other machines on the same host. They are read until the Machine has a Node.
 	EarlierNodes plan.Known[[]corev1.Node]
 	// Repair is read while the owner asks whether it may replace the Machine.
@@ -108,7 +110,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		// The Nodes are read first: if the host then still has this machine's claim, none of them belongs to a later machine.
 		observeEarlierNodes(ctx, reader, &s)
 		o.observeHost(ctx, &s)
-		err = cmp.Or(o.observeRecovery(ctx, reader, &s), o.observeRepair(ctx, reader, &s))
+		err = cmp.Or(o.observeRecovery(ctx, reader, &s), o.observeRepair(ctx, reader, &s), observeFirewalls(ctx, reader, &s))
 	}
 	return s, cmp.Or(err, ctx.Err())
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 // observeEarlierNodes looks for Nodes of the host's earlier machines until this one has its own. A kubelet takes over a Node of its name, and
@@ -46,4 +47,14 @@ func forNode(ctx context.Context, reader engine.Reader, event engine.WorkloadEve
 		return event.Node == nil ||
 			machine.Spec.Claim != nil && machine.Spec.Claim.Host == hosts.HostOfNode(event.Node) && machine.Spec.ProviderID != event.Node.Spec.ProviderID
 	}, inCluster(event.Cluster.Namespace, event.Cluster.Name)...)
+}
+
+func observeFirewalls(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	if s.Progress == nil || !s.Progress.Installed || bootstrapPhase(*s) != cloudconfig.NotStarted {
+		return nil
+	}
+	all := &hostsv1.HostList{}
+	err := reader.List(ctx, all, client.InNamespace(s.Host.Namespace), client.UnsafeDisableDeepCopy)
+	s.NotAdmitting = hosts.NotAdmitting(s.Cluster, s.Host, all.Items)
+	return err
 }

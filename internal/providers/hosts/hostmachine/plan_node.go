@@ -119,6 +119,8 @@ func startBootstrap(s Snapshot) plan.Decision {
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the bootstrap data of Machine %s does not exist yet", s.Machine.Name))
 	case hostname == "":
 		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its name yet", s.Host.Name))
+	case s.NotAdmitting != "":
+		return plan.Wait("WaitingForFirewall", fmt.Sprintf("Host %s does not admit the node yet", s.NotAdmitting)).RecheckAt(s.Now.Add(2 * time.Second))
 	case s.NodeNameHolder != "":
 		// The deletion of that Machine would remove the new Node.
 		return plan.Wait("WaitingForNodeName", fmt.Sprintf("Node %s still belongs to Machine %s", hostname, s.NodeNameHolder)).RecheckAt(s.Now.Add(time.Second))

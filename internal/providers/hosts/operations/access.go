@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/access"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 )
 
 // installedScript runs its other arguments. Before the installation has recorded the host's state, a release would not undo their changes.
@@ -43,15 +44,17 @@ func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (acces
 	if err != nil {
 		return access.Node{}, err
 	}
-	through := func(script string) func(context.Context, []string, io.Reader, io.Writer) ([]byte, int, error) {
-		return func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
-			held := []string{"/bin/sh", "-c", prologue + script, "sh", object.Spec.Claim.ID}
-			return c.pool.Node(target).Stream(ctx, append(held, argv...), stdin, stdout)
-		}
-	}
+	id := object.Spec.Claim.ID
 	return access.Node{
 		Name: host.Status.System.Hostname, Address: hosts.NodeAddress(host.Status.System).Addr().String(),
 		Updater: updater{client: c, host: host, version: machine.Spec.Version, providerID: object.Spec.ProviderID, nodeName: machine.Status.NodeRef.Name},
-		Stream:  through(installedScript), Inspect: through(inspectingScript),
+		Stream:  c.through(target, id, installedScript).Stream, Inspect: c.through(target, id, inspectingScript).Stream,
 	}, nil
+}
+
+// through runs each program behind a script that checks the claim.
+func (c *Client) through(target remote.Target, claimID, script string) access.Node {
+	return access.Node{Name: target.Server.Address, Stream: func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
+		return c.pool.Node(target).Stream(ctx, append([]string{"/bin/sh", "-c", prologue + script, "sh", claimID}, argv...), stdin, stdout)
+	}}
 }

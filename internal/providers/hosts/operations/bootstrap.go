@@ -113,6 +113,8 @@ func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []s
 	} else {
 		steps = cloudconfig.IgnorePreflightErrors(steps, "Swap,SystemVerification")
 	}
+	// kubeadm demands these up to v1.32, although only kube-proxy needs them, which has its own.
+	steps = cloudconfig.IgnorePreflightErrors(steps, "FileExisting-iptables,FileExisting-conntrack")
 	if operation.IgnoreSize {
 		steps = cloudconfig.IgnorePreflightErrors(steps, "NumCPU,Mem")
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 )
@@ -27,6 +28,9 @@ const readTimeout = 40 * time.Second
 
 // Client is the Reader and the operator for real hosts.
 type Client struct {
+	// Agent is needed for firewalls and connections.
+	Agent access.Agent
+
 	secrets client.Reader
 	pool    *remote.Pool
 	connect func(remote.Target) cloudconfig.Node
@@ -85,6 +89,8 @@ func (c *Client) Operate(ctx context.Context, operation plan.Operation) error {
 	case RestartServices:
 		_, err := run(ctx, node, "RestartFailed", restartScript, nil, on.ClaimID)
 		return err
+	case SetFirewall:
+		return c.setFirewall(ctx, operation)
 	case Stop:
 		return release(ctx, node, on, "stop")
 	case Clean:

@@ -63,7 +63,7 @@ func (c *Client) Inspect(ctx context.Context, host *hostsv1.Host) (hosts.Facts, 
 func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts, error) {
 	facts := hosts.Facts{
 		System: systemOf(r), ClaimID: r.value("claim"), NoSystemd: !r.has("systemd"), MissingPrograms: r.first("missing"), CgroupV1: !r.has("cgroup2"),
-		Swap: r.has("swap"), NoLogind: r.has("no-logind"), Firewalls: r.first("firewall"), Runtimes: r.first("runtime"), Leftovers: r.first("leftover"),
+		Swap: r.has("swap"), NoLogind: r.has("no-logind"), Runtimes: r.first("runtime"), Leftovers: r.first("leftover"),
 		NetworkManager: r.value("unit NetworkManager") == "active", SELinux: r.value("selinux") == "1",
 		Installed: slices.Contains(r["done"], "install"), Stopped: slices.Contains(r["done"], "stop"),
 	}
@@ -74,9 +74,7 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 	if len(r["claim"]) > 1 {
 		facts.ClaimOwner = r["claim"][1]
 	}
-	if r.value("unit firewalld") == "active" {
-		facts.Firewalls = append([]string{"firewalld"}, facts.Firewalls...)
-	}
+	addFirewall(&facts, r)
 	for _, port := range kubernetesPorts {
 		if slices.Contains(r["port"], fmt.Sprintf("%04X", port)) {
 			facts.Ports = append(facts.Ports, port)

@@ -99,22 +99,25 @@ var inspections = map[string]struct {
 	},
 	"Red Hat": {
 		files: files{"!unit-firewalld": "active\n", "!unit-NetworkManager": "active\n", "sys/fs/selinux/enforce": "1"},
-		want:  func(f *hosts.Facts) { f.Firewalls, f.NetworkManager, f.SELinux = []string{"firewalld"}, true, true },
+		want:  func(f *hosts.Facts) { f.System.Firewall, f.NetworkManager, f.SELinux = "firewalld", true, true },
 	},
 	"Debian asks for a reboot":  {files: files{"run/reboot-required": "a"}, want: func(f *hosts.Facts) { f.System.RebootRequired = true }},
 	"Red Hat asks for a reboot": {files: bootedAt1050, preamble: installedAt("900 1051"), want: func(f *hosts.Facts) { f.System.RebootRequired = true }},
 	"Red Hat has rebooted":      {files: bootedAt1050, preamble: installedAt("900 1049")},
 	"package from the future":   {files: bootedAt1050, preamble: installedAt("1900000000")},
 	"ufw and nftables": {
-		files: files{"etc/ufw/ufw.conf": "ENABLED=yes\n"}, preamble: `nft() { echo "type filter hook input priority filter; policy drop;"; }`,
-		want: func(f *hosts.Facts) { f.Firewalls = []string{"ufw", "nftables with the policy drop"} },
+		files: files{"etc/ufw/ufw.conf": "ENABLED=yes\n"},
+preamble: `nft() { printf 'table %s filter {\nchain %s {\ntype filter hook input priority 0; policy drop;\n }\n}\n' ip INPUT inet in; }`,
+		want: func(f *hosts.Facts) {
+			f.System.Firewall, f.Chains = "ufw", []hosts.Chain{{Table: "inet filter", Name: "in"}}
+		},
 	},
 	"local name server": {files: files{"etc/resolv.conf": "nameserver 127.0.0.1"}, want: func(f *hosts.Facts) { f.BadResolver = "/etc/resolv.conf" }},
 	"open nftables":     {preamble: `nft() { echo "type filter hook input priority filter; policy accept;"; }`},
 	"Oracle Cloud": {
 		files: files{"!bin/iptables-save": "#!/bin/sh\necho '-A FORWARD -j REJECT --reject-with icmp-host-prohibited'"},
 		want: func(f *hosts.Facts) {
-			f.Firewalls = []string{"iptables with a policy or last rule that rejects or drops"}
+			f.Chains = []hosts.Chain{{Name: "FORWARD", Forward: true}}
 		},
 	},
 	"without D-Bus": {

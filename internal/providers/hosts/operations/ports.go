@@ -4,7 +4,9 @@ package operations
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -31,11 +33,11 @@ kill $! || ended=1
 wait
 exit $ended`
 
-// connectScript has the arguments address and ports. Three seconds allow for a lost packet.
+// connectScript has the arguments address and ports, such as 80 or udp/53. Three seconds allow for a lost packet.
 const connectScript = `command -v bash >/dev/null && command -v timeout >/dev/null || exit
 address=$1; shift
 for port; do
-  timeout 3 bash -c ': <"/dev/tcp/$0/$1" && echo "open=$1"' "$address" "$port" 2>/dev/null &
+  timeout 3 bash -c 'case $1 in udp/*) echo >"/dev/udp/$0/${1#*/}" ;; *) : <"/dev/tcp/$0/$1" && echo "open=$1" ;; esac' "$address" "$port" 2>/dev/null &
 done
 wait
 echo end=`
@@ -50,6 +52,13 @@ func (c *Client) TryPorts(ctx context.Context, host *hostsv1.Host, facts hosts.F
 	address, ports := hosts.NodeAddress(facts.System).Addr(), []int{2379, 2380, 6443, 10250}
 	if facts.Installed { // only control planes need to reach etcd
 		ports = []int{6443, 10250}
+	}
+	if len(facts.Admitted) > 0 && len(peers) == 0 { // the others are closed on purpose
+		ports = []int{6443}
+	}
+	filtered := !facts.Installed && len(facts.Chains) > 0 && len(peers) > 0
+	if filtered {
+		ports = []int{2379, 2380, 6443, 7947, 10250, 10280}
 	}
 	ports = slices.DeleteFunc(ports, func(port int) bool { return slices.Contains(facts.Ports, port) != facts.Installed })
 	target, err := c.target(ctx, host.Namespace, OnHost(plan.Ref{}, host))
@@ -67,11 +76,38 @@ func (c *Client) TryPorts(ctx context.Context, host *hostsv1.Host, facts hosts.F
 	if facts.Installed {
 		return try()
 	}
-	return whileListening(ctx, c.pool.Node(target), address, ports, try)
+	var trials []hosts.PortTrial
+	if _, listened := whileListening(ctx, c.pool.Node(target), address, ports, func() { trials = try() }); !listened {
+		return nil
+	}
+	for i := 0; filtered && i < len(trials); i++ {
+		peer := &peers[slices.IndexFunc(peers, func(peer hostsv1.Host) bool { return peer.Name == trials[i].From })]
+		trials[i].ClosedUDP = c.tryUDP(ctx, c.pool.Node(target), peer, address)
+	}
+	return trials
 }
 
-func whileListening(ctx context.Context, node remote.Node, address netip.Addr, ports []int, try func() []hosts.PortTrial) (trials []hosts.PortTrial) {
-	argv := []string{"/bin/sh", "-c", prologue + listenScript, "sh"}
+// tryUDP returns the closed ports of the load balancer and the tunnel. A listener reports only its first packet, so each port has its own.
+func (c *Client) tryUDP(ctx context.Context, listener remote.Node, peer *hostsv1.Host, address netip.Addr) (closed []int) {
+	sender, err := c.nodeOf(ctx, peer)
+	for _, port := range []int{7947, 8483} {
+		if err != nil {
+			break
+		}
+		heard, listened := whileListening(ctx, listener, address, []int{port}, func() {
+			name := fmt.Sprint("udp/", port)
+			_, err = run(ctx, sender, hostsv1.HostUnreachableReason, connectScript, nil, address.String(), name, name, name)
+			time.Sleep(300 * time.Millisecond) // for the packets' way
+		}, "--datagram")
+		if listened && !heard && err == nil {
+			closed = append(closed, port)
+		}
+	}
+	return closed
+}
+
+func whileListening(ctx context.Context, node remote.Node, address netip.Addr, ports []int, try func(), flags ...string) (heard, whole bool) {
+	argv := append([]string{"/bin/sh", "-c", prologue + listenScript, "sh"}, flags...)
 	for _, port := range ports {
 		argv = append(argv, "--listen="+netip.AddrPortFrom(address, uint16(port)).String())
 	}
@@ -87,14 +123,17 @@ func whileListening(ctx context.Context, node remote.Node, address netip.Addr, p
 	for lines := bufio.NewScanner(output); open < len(ports) && lines.Scan() && strings.HasPrefix(lines.Text(), "Listening on"); {
 		open++
 	}
-	go func() { _, _ = io.Copy(io.Discard, output) }()
+	rest := make(chan []byte, 1)
+	go func() {
+		text, _ := io.ReadAll(io.LimitReader(output, 1<<12))
+		_, _ = io.Copy(io.Discard, output)
+		rest <- text
+	}()
 	if open == len(ports) {
-		trials = try()
+		try()
 	}
-	if _ = stop.Close(); !<-listened {
-		return nil
-	}
-	return trials
+	_ = stop.Close()
+	return bytes.Contains(<-rest, []byte("Communication attempt")), <-listened && open == len(ports)
 }
 
 func (c *Client) tryFrom(ctx context.Context, peer *hostsv1.Host, address netip.Addr, ports []int, sshPort int) []hosts.PortTrial {

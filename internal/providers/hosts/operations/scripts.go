@@ -116,6 +116,7 @@ if [ -e "$dir/settings.json" ]; then
   job "$2" "$2"
 fi
 if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi
+[ ! -e "$dir/firewall" ] || "$root` + protocol.Program + `" firewall remove || exit
 rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" \
   "$root` + cloudconfig.StateDirectory + `" "$root` + cloudconfig.BootScriptPath + `" || exit
 for entry in "$dir"/*; do
@@ -186,10 +187,11 @@ while read -r name _; do
 done < "$root/proc/net/route"
 sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) [0-9A-F:]* 0A .*/port=\1/p' "$root/proc/net/tcp" "$root/proc/net/tcp6"
 ` + folderTrial + `exec 9<&-
-set -- firewalld NetworkManager containerd kubelet slipway-endpoint ` + protocol.RebootUnit + `
+set -- firewalld NetworkManager containerd kubelet slipway-endpoint ` + protocol.RebootUnit + ` ` + protocol.FirewallUnit + `
 for state in $(systemctl is-active "$@"); do echo "unit $1=$state"; shift; done
 ! grep -q '^ENABLED=yes' "$root/etc/ufw/ufw.conf" || echo firewall=ufw
-! nft --terse list chains | grep -q 'hook \(input\|forward\) .*policy drop' || echo "firewall=nftables with the policy drop"
+! grep -q '^DEFAULT_OUTPUT_POLICY=.*\(DROP\|REJECT\)' "$root/etc/default/ufw" || echo ufw-output=
+lines admitted cat "$root` + protocol.FirewallApplied + `"
 for program in containerd dockerd crio cri-dockerd; do ! command -v $program >/dev/null || echo "runtime=$program"; done
 [ ! -e "$root/snap/bin/docker" ] || echo runtime=docker
 for path in /etc/kubernetes/kubelet.conf /etc/kubernetes/pki \

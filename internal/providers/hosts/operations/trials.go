@@ -49,16 +49,7 @@ const moduleTrial = `if [ -e "$root/proc/modules" ] && ! systemd-detect-virt --q
 fi
 `
 
-// lastRules prints the rules for IPv4 that refuse input or forwarding. Forwarding cannot be tried before the host has Pods.
-const lastRules = `nft --terse --stateless list ruleset |
-  sed -nE '/^table (ip|inet) /,/^}/ { /hook (input|forward) /,/^\s*}$/ { /drop|reject|REJECT/ s/^/nftables=/p } }'
-{ iptables-legacy-save; command -v nft >/dev/null || iptables-save; } | sed -nE '/^(:|-A )(INPUT|FORWARD) .*(DROP|REJECT)/ s/^/iptables=/p'
-`
-
 var (
-	// These match rules without a condition.
-	nftablesRefusesAll = regexp.MustCompile(`^((counter|log|prefix "[^"]*"|(level|flags|packets|bytes) \w+) )*(drop|reject|xt target "?REJECT)\b`)
-	iptablesRefusesAll = regexp.MustCompile(`^(:\w+|-A \w+( -m comment --comment ("[^"]*"|\S+))? -j) (DROP|REJECT)\b`)
 	// moduleRefused also matches the lines with which hardened systems forbid a module.
 	moduleRefused = regexp.MustCompile(`^(missing|install (\S*/)?(true|false))$`)
 )
@@ -77,15 +68,7 @@ func addTrials(facts *hosts.Facts, r report) {
 			facts.MissingModules = append(facts.MissingModules, name)
 		}
 	}
-	if len(facts.Firewalls) > 0 { // the rules belong to that firewall
-		return
-	}
-	if slices.ContainsFunc(r["nftables"], nftablesRefusesAll.MatchString) {
-		facts.Firewalls = append(facts.Firewalls, "nftables with a last rule that rejects or drops")
-	}
-	if slices.ContainsFunc(r["iptables"], iptablesRefusesAll.MatchString) {
-		facts.Firewalls = append(facts.Firewalls, "iptables with a policy or last rule that rejects or drops")
-	}
+
 }
 
 // nodeName returns the name for which the lines of a kubelet's certificate are valid; empty for other text.

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package host
+
+import (
+	"fmt"
+	"testing"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/keys"
+)
+
+func TestRulesFollowTheCluster(t *testing.T) {
+	closed := func(s *Snapshot) {
+		s.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: hosts.ClosePortsSetting + "=true a"}
+	}
+	for name, test := range map[string]struct {
+		change func(*Snapshot, *hosts.Facts)
+		want   string
+	}{
+		"a new node":       {func(*Snapshot, *hosts.Facts) {}, "[10.0.0.1 10.0.0.2]"},
+		"no firewall":      {func(_ *Snapshot, f *hosts.Facts) { f.System.Firewall = "" }, ""},
+		"an ignored one":   {func(s *Snapshot, _ *hosts.Facts) { s.Host.Spec.IgnoreChecks = []hostsv1.Check{hostsv1.CheckFirewall} }, ""},
+		"an existing node": {func(_ *Snapshot, f *hosts.Facts) { f.Joined = true }, ""},
+		"a request for it": {func(s *Snapshot, f *hosts.Facts) { closed(s); f.Joined = true }, "[10.0.0.1 10.0.0.2]"},
+		"a move":           {func(s *Snapshot, _ *hosts.Facts) { s.Cluster.Spec.Paused = new(true) }, ""},
+		"unreadable Nodes": {func(_ *Snapshot, f *hosts.Facts) { f.Admitted = []string{"10.0.0.7"} }, "[10.0.0.1 10.0.0.2 10.0.0.7]"},
+		"a Node has left, and one has no Host": {
+			func(s *Snapshot, f *hosts.Facts) { f.Admitted, s.Nodes = []string{"10.0.0.7"}, []string{"10.0.0.8"} }, "[10.0.0.1 10.0.0.2 10.0.0.8]",
+		},
+		"settled": {func(s *Snapshot, f *hosts.Facts) {
+			f.Admitted, f.RulesDigest = []string{"10.0.0.1"}, rules(*s).Digest()
+		}, ""},
+	} {
+		s := Snapshot{Others: make([]hostsv1.Host, 3), Machine: &hostsv1.HostMachine{}, Cluster: &clusterv1.Cluster{}}
+		for i, cluster := range []string{"", "", "other"} {
+			s.Others[i].Spec.Claim = &hostsv1.HostClaim{Cluster: cluster, Phase: hostsv1.ClaimActive}
+			s.Others[i].Status.System.NodeAddress = fmt.Sprintf("10.0.0.%d/24", i+1)
+		}
+		s.Host, s.Inspection.Facts.System.Firewall = &s.Others[0], "ufw"
+		test.change(&s, &s.Inspection.Facts)
+		if due, got := rulesAreDue(s), fmt.Sprint(rules(s).Nodes); due != (test.want != "") || due && got != test.want {
+			t.Errorf("%s: got %t, %s", name, due, got)
+		}
+	}
+}

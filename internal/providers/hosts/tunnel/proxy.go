@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+const (
+	dialTimeout = 20 * time.Second
+	// headStart is the time after which the next Host is tried too. A dead one stays silent for longer than a probe waits.
+	headStart = 700 * time.Millisecond
+	mostHosts = 4
+)
+
+// ServeHTTP answers CONNECT. The bytes after it are TLS between the client and the API server.
+func (t *Tunnels) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	user, password, _ := (&http.Request{Header: http.Header{"Authorization": r.Header["Proxy-Authorization"]}}).BasicAuth()
+	var cluster client.ObjectKey
+	cluster.Namespace, cluster.Name, _ = strings.Cut(user, ".")
+	if r.Method != http.MethodConnect || !hmac.Equal([]byte(password), []byte(t.password(cluster))) {
+		w.WriteHeader(http.StatusProxyAuthRequired)
+		return
+	}
+	far, failure := t.connect(r.Context(), cluster, r.Host)
+	if failure == nil {
+		defer far.Close()
+	}
+	near, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return
+	}
+	defer near.Close()
+	if failure != nil { // clients report only the status line
+		fmt.Fprintf(near, "HTTP/1.1 502 no connection through SSH: %s\r\nContent-Length: 0\r\n\r\n", phrase.OneLine(failure.Error()))
+		return
+	}
+	fmt.Fprint(near, "HTTP/1.1 200 OK\r\n\r\n")
+	go func() {
+		_, _ = io.Copy(far, buffered)
+		_ = far.Close()
+	}()
+	_, _ = io.Copy(near, far)
+}
+
+func (t *Tunnels) connect(ctx context.Context, cluster client.ObjectKey, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	found, err := t.find(ctx, cluster)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(found.hosts) == 0:
+		return nil, errors.New("no Host of the cluster answers; see slipway host check")
+	case address != found.endpoint:
+		return nil, errors.New("this way leads only to " + found.endpoint)
+	}
+	slices.SortFunc(found.hosts, func(a, b hostsv1.Host) int { return cmp.Compare(a.Name, b.Name) })
+	last, _ := t.preferred.Load(cluster)
+	at := max(0, slices.IndexFunc(found.hosts, func(host hostsv1.Host) bool { return host.Name == last }))
+	first := t.race(ctx, slices.Concat(found.hosts[at:], found.hosts[:at])[:min(len(found.hosts), mostHosts)], address)
+	if first.err != nil {
+		return nil, fmt.Errorf("Host %s: %w", first.host, first.err)
+	}
+	t.preferred.Store(cluster, first.host)
+	return first.conn, nil
+}
+
+type attempt struct {
+	host string
+	conn net.Conn
+	err  error
+}
+
+// race returns the first connection. Else it returns the failure of the first Host, so that conditions keep their text.
+func (t *Tunnels) race(ctx context.Context, all []hostsv1.Host, address string) attempt {
+	results, failure := make(chan attempt), attempt{host: all[0].Name, err: errors.New("no answer")}
+	try := func(host *hostsv1.Host) {
+		conn, err := t.dial(ctx, host, address)
+		select {
+		case results <- attempt{host.Name, conn, err}:
+		case <-ctx.Done():
+			if err == nil {
+				_ = conn.Close()
+			}
+		}
+	}
+	for next, failed := 0, 0; failed < len(all) && ctx.Err() == nil; next++ {
+		if next < len(all) {
+			go try(&all[next])
+		}
+		select {
+		case result := <-results:
+			if failed++; result.err == nil {
+				return result
+			} else if result.host == failure.host {
+				failure = result
+			}
+		case <-time.After(headStart):
+		}
+	}
+	return failure
+}
