@@ -5,6 +5,7 @@ package debianimage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -17,10 +18,12 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
-// Image is a small Debian 12 with further options of mmdebstrap.
+// Image is a small Debian with further options of mmdebstrap.
 type Image struct {
 	Name    string
 	Options []string
+	// Suite is bookworm if it is empty. It is no part of the tag, so each needs another Name.
+	Suite string
 }
 
 // String returns the image's reference. The tag is the hash of the options, so that later runs find the image.
@@ -41,10 +44,11 @@ func (i Image) Ensure(ctx context.Context, repository string) error {
 	if err != nil {
 		return err
 	}
+	suite := cmp.Or(i.Suite, "bookworm")
 	argv := slices.Concat([]string{
 		"mmdebstrap", "--quiet", "--variant=apt", "--format=tar", "--keyring=" + keyring, "--dpkgopt=force-unsafe-io",
 		"--dpkgopt=path-exclude=/usr/share/doc/*", "--dpkgopt=path-exclude=/usr/share/man/*/*", "--dpkgopt=path-exclude=/usr/share/locale/*",
-	}, i.Options, []string{"bookworm", "-", "deb " + mirrors.Release + " bookworm main"})
+	}, i.Options, []string{suite, "-", "deb " + mirrors.Release + " " + suite + " main"})
 	if os.Getuid() != 0 {
 		argv = append([]string{"sudo", "-n", "--preserve-env=http_proxy,https_proxy,no_proxy"}, argv...)
 	}

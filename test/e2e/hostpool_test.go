@@ -26,6 +26,8 @@ const hostTimeout = 3 * time.Minute
 type hostPool struct {
 	*managementCluster
 	network *testhosts.Network
+	// gate is the jump host of all others; may be nil.
+	gate *testhosts.Host
 	// before are the states of the empty hosts.
 	before map[string]testhosts.State
 }
@@ -84,6 +86,9 @@ func (p *hostPool) reboot(host *testhosts.Host) {
 func (p *hostPool) addArguments(flags []string, hosts ...*testhosts.Host) []string {
 	// The user's ~/.ssh/config may name a jump host for all addresses.
 	arguments := slices.Concat([]string{"host", "add", "--jump=none"}, p.network.AddFlags(), flags)
+	if p.gate != nil {
+		arguments[2] = "--jump=" + p.gate.Login()
+	}
 	for _, host := range hosts {
 		arguments = append(arguments, host.Login())
 	}

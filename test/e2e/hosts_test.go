@@ -47,6 +47,10 @@ func TestHosts(t *testing.T) {
 	}
 	w.mustKubectl(t, "", "taint", "node", w.nodes(t)[0].Name, "node-role.kubernetes.io/control-plane-")
 	p.stage("maintenance", func(t *testing.T) { hostCluster{p, w}.maintain(t, p.hosts[w.nodes(t)[1].Name], func() {}) })
+	p.stage("closed ports", hostCluster{p, w}.testClosedPorts)
+	p.step("tunnel", func(t *testing.T) {
+		expectParts(t, p.mustSlipway("tunnel", "demo", "--", "sh", "-c", "grep -o proxy-url $KUBECONFIG; "+binariesDir+"/kubectl get nodes"), "proxy-url", "second")
+	})
 	p.step("pods", func(t *testing.T) { w.testPods(t, 2) })
 	p.step("check", func(t *testing.T) {
 		p.mustSlipway("addons", "enable", "demo", "--load-balancer-addresses", p.network.SecondVirtualIP())

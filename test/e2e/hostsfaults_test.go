@@ -38,7 +38,7 @@ var hostFaults = []struct {
 		message: "another container runtime is installed: dockerd", remedy: "uninstall it",
 	},
 	{
-		name: "firewall", repair: "nft delete table inet wall", message: "a firewall runs", remedy: "switch it off",
+		name: "firewall", repair: "nft delete table inet wall", message: "a firewall", remedy: "nft insert rule inet wall input",
 		cause: "nft 'table inet wall { chain input { type filter hook input priority 0; policy drop; tcp dport 22 accept; }; }'",
 	},
 }

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -39,8 +40,12 @@ func startSoakClient(t *testing.T, address string) *soakClient {
 	local := testimages.Listen(t, address)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: local.Addr().(*net.TCPAddr).IP}}
 	local.Close()
+	return startSoakClientWith(t, address, dialer.DialContext)
+}
+
+func startSoakClientWith(t *testing.T, address string, dial func(context.Context, string, string) (net.Conn, error)) *soakClient {
 	c := &soakClient{address: address}
-	c.http = &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
+	c.http = &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 	var writing sync.WaitGroup
 	t.Cleanup(writing.Wait)
 	writing.Go(func() {

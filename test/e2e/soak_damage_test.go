@@ -95,7 +95,7 @@ func (s *soak) apiServerProblem(address, name string) string {
 	config.ServerName = name
 	security, err := rest.TLSConfigFor(config)
 	s.must(err)
-	direct := http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{TLSClientConfig: security, DisableKeepAlives: true}}
+	direct := http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DialContext: s.network.Dial, TLSClientConfig: security, DisableKeepAlives: true}}
 	response, err := direct.Get("https://" + address + ":6443/readyz")
 	if err != nil {
 		return err.Error()

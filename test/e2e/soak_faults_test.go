@@ -18,14 +18,17 @@ var soakFaults = map[string][]soakStep{
 	},
 	"links": {
 		{name: "link@", do: script(linkDown), end: script(linkUp), cause: "HOST", harmlessElsewhere: true},
+		{name: "jump-host", do: onGate((*soak).powerOff), end: onGate((*soak).powerOn), cause: `Host server-\d.*:22 `, harmless: true},
 		{name: "link-flap@", do: script(linkDown + "; sleep 3; " + linkUp), cause: "HOST"},
 	},
 	"rules": {
 		{name: "rules@", do: script("systemctl restart nftables"), cause: "HOST"},
+		{name: "firewall-reload", do: everywhere(script(reloadFirewall)), cause: "rules|Service", harmless: true},
 		{name: "rules-everywhere", do: everywhere(script("nft flush ruleset")), cause: "rules|Service"},
 	},
 	"routes": {
 		{name: "routes@", do: script("ip route flush proto 83"), cause: "HOST"},
+		{name: "network-restart@", do: script("systemctl try-restart NetworkManager systemd-networkd systemd-resolved"), cause: "HOST", harmless: true},
 		{name: "pod-routes@", do: script("ip route flush scope host"), cause: "HOST"},
 		{name: "forwarding@", do: script("echo 0 >/proc/sys/net/ipv4/ip_forward"), cause: "forward"},
 	},
@@ -67,9 +70,8 @@ var soakFaults = map[string][]soakStep{
 
 const (
 	etcdOfHost = "etcd.*HOST|HOST.*etcd"
-	// A server's network manager would restore the default route.
-	linkDown = "ip route show default >/run/default-route; ip link set eth0 down"
-	linkUp   = "ip link set eth0 up; ip route replace $(cat /run/default-route)"
+	linkDown   = "ip link set eth0 down"
+	linkUp     = "ip link set eth0 up"
 	// All hosts share one disk, so etcd gets a small one of its own for this fault.
 	fillEtcdDisk = `mv /var/lib/etcd/member /var/tmp; mount -t tmpfs -o size=512m,mode=700 disk /var/lib/etcd; mv /var/tmp/member /var/lib/etcd
 rm -f /var/lib/etcd/member/wal/*.tmp; cat /dev/zero >/var/lib/etcd/filler || true`
@@ -87,6 +89,10 @@ func both(first, second soakAction) soakAction {
 		first(s, host)
 		second(s, host)
 	}
+}
+
+func onGate(action soakAction) soakAction {
+	return func(s *soak, _ *testhosts.Host) { action(s, s.gate) }
 }
 
 func everywhere(action soakAction) soakAction {

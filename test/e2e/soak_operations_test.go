@@ -62,6 +62,9 @@ func (s *soak) addHost() {
 func (s *soak) removeHost(host *testhosts.Host) {
 	s.waitForHost(host, hostsv1.HostAvailable)
 	s.mustSlipway("host", "remove", host.Name)
+	s.poll(reportTimeout, "the other nodes admit "+host.Name+" no more", func() string {
+		return s.on(s.hostAs("db"), "{ nft list table inet slipway-ports; "+firewallState+"; } | grep -Fw "+host.Address+" || true")
+	})
 }
 
 // toggleWorker adds the first worker, or removes it.
@@ -101,11 +104,11 @@ slipway volume move data-db-0 --to HOST --allow-outage`, "HOST", s.hostAs("db").
 
 func (s *soak) rebootAll(*testhosts.Host) {
 	nodes := s.w.nodes(s.t)
-	everywhere(script("touch /run/same-boot"))(s, nil)
-	s.mustShell("slipway rollout reboot prod")
+	s.startPatches(nodes)
 	s.followAdvice("all hosts have rebooted", func() string {
 		for _, node := range nodes {
-			if _, err := s.hosts[node.Name].Run(s.t.Context(), "test ! -e /run/same-boot"); err != nil {
+			if _, err := s.hosts[node.Name].Run(s.t.Context(),
+"test ! -e /run/same-boot && grep edited /etc/sample.conf && dpkg -l sample | grep '^ii.* 2 '"); err != nil {
 				return node.Name + " has not"
 			}
 		}

@@ -50,6 +50,7 @@ func (s *soak) take(name string) {
 	if outage, _ := s.client.figures(began); step.harmless && outage >= maxOutage {
 		s.t.Errorf("no write has succeeded for %s", outage.Round(time.Second))
 	}
+	s.expectClosed(s.gate, s.controlPlanes()...)
 	if !step.changesMachines {
 		expectSame(s.t)
 	}

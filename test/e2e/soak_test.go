@@ -55,8 +55,8 @@ func TestSoak(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Logf("replay all or a part with: make soak STEPS='%s'", strings.Join(names, " "))
-	s := startSoak(t, slices.Contains(names, "upgrade"))
+	t.Logf("replay all or a part with: make soak SEED=%d STEPS='%s'", seed, strings.Join(names, " "))
+	s := startSoak(t, seed, slices.Contains(names, "upgrade"))
 	table := fmt.Sprintf("%-32s %8s %8s %8s  %s", "STEP", "OUTAGE", "FAILED", "TOOK", "ADVICE")
 	defer func() { t.Logf("outages:\n%s", table) }()
 	for _, name := range names {
@@ -72,16 +72,18 @@ func TestSoak(t *testing.T) {
 	s.stage("settled", s.w.testSettled)
 }
 
-func startSoak(t *testing.T, upgradable bool) *soak {
+func startSoak(t *testing.T, seed uint64, upgradable bool) *soak {
 	// Slipway learns of the last two only when a step needs them, so the cluster has no spare.
-	hosts := []*testhosts.Host{{Name: "server-1"}, {Name: "server-2"}, {Name: "server-3"}, {Name: "server-4"}, {Name: "server-5"}}
-	s := &soak{hostCluster: hostCluster{hostPool: newHostPool(t, hosts...)}, folder: t.TempDir()}
+	pool, hosts := newPrivateSite(t, seed, 5)
+	s := &soak{hostCluster: hostCluster{hostPool: pool}, folder: t.TempDir()}
 	s.must(soakImage.Ensure(t.Context(), repoRoot))
 	metrics := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	s.upFlags = []string{"--metrics-bind-address", metrics}
 	s.kill()
 	s.startManagement(nil)
 	s.add(nil, hosts[:3]...)
+	s.mustKubectl(`{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: closed},
+  spec: {clusterName: prod, network: {closeInternalPorts: true}}}`, "apply", "-f", "-")
 	first := version
 	if upgradable {
 		first = talkFrom
@@ -96,7 +98,7 @@ func startSoak(t *testing.T, upgradable bool) *soak {
 	s.publishChart()
 	s.databaseNode = s.controlPlanes()[1].Name
 	s.applyChart(nil)
-	s.client = startSoakClient(t, s.network.SecondVirtualIP())
+	s.client = startSoakClientWith(t, s.network.SecondVirtualIP(), s.network.Dial)
 	s.applyVolumePolicy(fmt.Sprintf(`allowOutage: true, backups: {schedule: {every: 9999d}, store: {folder: %q},
   claims: [{match: default/data-db-*, consistency: Stop}, {match: "*/*", skip: true}]}`, filepath.Join(s.folder, "snapshots")))
 	s.mustKubectl("", "wait", "cluster/prod", "--for=condition=VolumeBackupsCurrent", "--timeout=5m")

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -30,6 +31,8 @@ type Host struct {
 	Name string
 	// Bare removes the package tools, ip, ss, nft, tar and zstd.
 	Bare bool
+	// System has its release, firewall and network manager.
+	System System
 	// Jump is the only host from which sshd accepts the key; nil for any. It is started first.
 	Jump *Host
 	// Remote puts the host into a second subnet, behind a router that drops foreign addresses.
@@ -44,6 +47,9 @@ type Host struct {
 // Start creates hosts, and waits until they have booted.
 func (n *Network) Start(ctx context.Context, hosts ...*Host) error {
 	for _, h := range hosts {
+		if err := h.System.image().Ensure(ctx, n.repository); err != nil {
+			return err
+		}
 		if h.subnet = n.subnet; h.Remote {
 			if err := n.connectRemote(ctx); err != nil {
 				return err
@@ -75,7 +81,7 @@ func (h *Host) create(ctx context.Context) error {
 		"--pull=never", "--tty", "--name", h.container(), "--hostname", h.Name, "--label", n.label(), "--network", h.subnet.name, "--ip", h.Address,
 		"--cgroupns=private", "--userns=host", "--tmpfs=/run", "--tmpfs=/tmp", "--volume=/var", "--env=container=docker", "--env=KEY=" + key,
 		"--env=NAMESERVER=" + n.address(gatewayByte), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
-		image, "/bin/sh", "-c", bootScript,
+		"--env=SYSTEM=" + strings.Join(h.System, " "), "--env=EQUIP=" + equipScript, h.System.image().String(), "/bin/sh", "-c", bootScript,
 	})...)
 	return err
 }
@@ -122,7 +128,11 @@ func (h *Host) PowerOn(ctx context.Context) error {
 	}
 	// With cgroup v2, a command that runs before systemd would keep it from passing controllers on. So sshd shows the progress.
 	for {
-		connection, err := net.DialTimeout("tcp", net.JoinHostPort(h.Address, "22"), time.Second)
+		dial := (&net.Dialer{Timeout: time.Second}).DialContext
+		if h.network.gate != nil {
+			dial = h.network.Dial
+		}
+		connection, err := dial(ctx, "tcp", net.JoinHostPort(h.Address, "22"))
 		if err == nil {
 			_ = connection.Close()
 			break

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -38,6 +39,11 @@ type Network struct {
 	subnet
 	remote     subnet
 	publicKey  string
+	repository string
+	// gate is the jump host of Hide.
+	gate       *Host
+	gateMutex  sync.Mutex
+	gateClient *ssh.Client
 	privileges []string
 	hosts      byte
 	// cgroupV1 and lowDisk describe the engine's machine, which all hosts share.
@@ -49,6 +55,7 @@ func NewNetwork() *Network { return &Network{ID: "slipway-hosts-" + strings.ToLo
 
 // Create creates the network, and the key in a folder. repository is the root of this repository. Call Remove also after an error.
 func (n *Network) Create(ctx context.Context, repository, folder string) error {
+	n.repository = repository
 	if err := errors.Join(server.Ensure(ctx, repository), n.writeKey(folder)); err != nil {
 		return err
 	}
