@@ -232,6 +232,10 @@ spec:
           rule: '!has(oldSelf.status) || !has(oldSelf.status.initialization) || (self.spec.endpointType
             == oldSelf.spec.endpointType && has(self.spec.controlPlaneEndpoint) &&
             self.spec.controlPlaneEndpoint == oldSelf.spec.controlPlaneEndpoint)'
+        - message: 'site cannot be changed, because new machines would take Hosts
+            of another network: set it back, or create another cluster'
+          rule: '!has(oldSelf.status) || !has(oldSelf.status.initialization) || !has(oldSelf.spec.site)
+            || has(self.spec.site) && self.spec.site == oldSelf.spec.site'
     served: true
     storage: true
     subresources:

@@ -49,8 +49,8 @@ type managementCluster struct {
 	leftovers string
 	// env has further variables for commands.
 	env []string
-	// reroute, if set, changes the kubeconfigs of workload clusters.
-	reroute func(string) string
+	// proxy, if set, leads to the workload clusters.
+	proxy string
 	// upFlags are further flags for startForeground.
 	upFlags []string
 	api     client.Client

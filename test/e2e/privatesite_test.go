@@ -3,14 +3,17 @@
 package e2e
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/test/testhosts"
 )
@@ -23,7 +26,7 @@ func newPrivateSite(t *testing.T, seed uint64, count int) (p *hostPool, hosts []
 		t.Logf("%s has %s", hosts[i].Name, system)
 	}
 	p = newHostPool(t, append([]*testhosts.Host{gate}, hosts...)...)
-	p.gate, p.reroute = gate, p.throughGate
+	p.gate, p.proxy = gate, p.serveProxy()
 	delete(p.hosts, gate.Name)
 	p.must(p.network.Hide(t.Context(), gate, hosts...))
 	if conn, err := net.DialTimeout("tcp", hosts[0].Address+":22", time.Second); err == nil {
@@ -32,8 +35,8 @@ func newPrivateSite(t *testing.T, seed uint64, count int) (p *hostPool, hosts []
 	return p, hosts
 }
 
-// throughGate gives a kubeconfig a way that does not depend on Slipway, whose management cluster some tests stop.
-func (p *hostPool) throughGate(kubeconfig string) string {
+// serveProxy returns a way to the API that does not depend on Slipway, whose management cluster some tests stop.
+func (p *hostPool) serveProxy() string {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		far, err := p.network.Dial(r.Context(), "tcp", r.Host)
 		if err != nil {
@@ -51,7 +54,15 @@ func (p *hostPool) throughGate(kubeconfig string) string {
 		}
 	}))
 	p.test.Cleanup(proxy.Close)
-	return strings.Replace(kubeconfig, "    server:", "    proxy-url: "+proxy.URL+"\n    server:", 1)
+	return proxy.URL
+}
+
+// Route adds the proxy, if there is one.
+func (m *managementCluster) Route(_ context.Context, _ client.ObjectKey, kubeconfig []byte) []byte {
+	if m.proxy == "" {
+		return kubeconfig
+	}
+	return bytes.Replace(kubeconfig, []byte("    server:"), []byte("    proxy-url: "+m.proxy+"\n    server:"), 1)
 }
 
 // openPorts returns the ports of an address that accept a connection from a host.

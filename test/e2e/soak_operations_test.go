@@ -108,7 +108,7 @@ func (s *soak) rebootAll(*testhosts.Host) {
 	s.followAdvice("all hosts have rebooted", func() string {
 		for _, node := range nodes {
 			if _, err := s.hosts[node.Name].Run(s.t.Context(),
-"test ! -e /run/same-boot && grep edited /etc/sample.conf && dpkg -l sample | grep '^ii.* 2 '"); err != nil {
+				"test ! -e /run/same-boot && grep edited /etc/sample.conf && dpkg -l sample | grep '^ii.* 2 '"); err != nil {
 				return node.Name + " has not"
 			}
 		}

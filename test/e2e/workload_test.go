@@ -32,11 +32,9 @@ func keyOf(name string) client.ObjectKey { return client.ObjectKey{Namespace: "d
 func (m *managementCluster) connectWorkload(key client.ObjectKey) *workloadCluster {
 	m.t.Helper()
 	text := m.mustSlipway("get", "kubeconfig", key.Name, "-n", key.Namespace)
-	if m.reroute != nil {
-		text = m.reroute(text)
-	}
+
 	path := filepath.Join(m.test.TempDir(), "kubeconfig") // later steps use it too
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+	if err := os.WriteFile(path, m.Route(m.t.Context(), key, []byte(text)), 0o600); err != nil {
 		m.t.Fatal(err)
 	}
 	return &workloadCluster{management: m, key: key, kubeconfig: path, api: newClient(m.t, path)}

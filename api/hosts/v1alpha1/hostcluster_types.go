@@ -20,6 +20,7 @@ import (
 // +kubebuilder:printcolumn:name="Endpoint",type="string",JSONPath=".spec.controlPlaneEndpoint.host",description="Address of the API servers"
 // +kubebuilder:printcolumn:name="Type",type="string",JSONPath=".spec.endpointType",description="How the address is served"
 // +kubebuilder:printcolumn:name="Age",type="date",JSONPath=".metadata.creationTimestamp",description="Time since the HostCluster was created"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.initialization) || !has(oldSelf.spec.site) || has(self.spec.site) && self.spec.site == oldSelf.spec.site",message="site cannot be changed, because new machines would take Hosts of another network: set it back, or create another cluster"
 type HostCluster struct {
 	metav1.TypeMeta `json:",inline"`
 

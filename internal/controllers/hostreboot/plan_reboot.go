@@ -98,10 +98,10 @@ func boot(s state, m member) plan.Decision {
 		return within(s, m, bootTimeout, "has not returned from its reboot", m.Report.Err)
 	case m.Report.Value.BootID != m.record.BootID:
 		return s.advance(m, hostcare.Verifying, "its host has a new boot ID")
+	case m.Report.Value.Busy != "": // the agent has refused the reboot, or would
+		return s.advance(m, hostcare.Drained, m.Report.Value.Busy)
 	case m.record.Step == hostcare.Away:
 		return within(s, m, bootTimeout, "has not rebooted", "it still has its old boot ID")
-	case m.Report.Value.Busy != "":
-		return s.advance(m, hostcare.Drained, m.Report.Value.Busy)
 	case s.permissionExpired(m) && s.LastFailure.OfOperation(hostcare.Reboot{}):
 		return fail(s, m, fmt.Sprintf("Host %s cannot be rebooted: %s", m.host.Name, s.LastFailure.Message))
 	case s.permissionExpired(m), lostCordon(m):

@@ -40,8 +40,8 @@ func PodRanges(cluster *clusterv1.Cluster) (ranges []netip.Prefix) {
 	return ranges
 }
 
-// NotAdmitting names a Host whose rules the new node on another has to wait for; empty if there is none. A broken Host holds no other, which
-// may be its successor.
+// NotAdmitting names a Host whose rules the new node on another has to wait for; empty if there is none. A Host that cannot get them holds no
+// other, which may be its successor.
 func NotAdmitting(cluster *clusterv1.Cluster, own *hostsv1.Host, all []hostsv1.Host) (name string) {
 	lacks := func(host *hostsv1.Host) bool {
 		return !slices.Contains(host.Status.AdmittedNodes, NodeAddress(own.Status.System).Addr().String())
@@ -51,11 +51,18 @@ func NotAdmitting(cluster *clusterv1.Cluster, own *hostsv1.Host, all []hostsv1.H
 	}
 	for _, host := range Serving(all, cluster.Name) {
 		if len(host.Status.AdmittedNodes) > 0 && lacks(&host) && !metav1.HasAnnotation(host.ObjectMeta, clusterv1.PausedAnnotation) &&
-			conditions.HasStatus(host.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionTrue) {
+			conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionTrue) && !slices.ContainsFunc(host.Status.Findings, keepsOldRules) {
 			name = max(name, host.Name)
 		}
 	}
 	return name
+}
+
+// RulesNotWritten begins the finding of a Host whose firewall refuses them.
+const RulesNotWritten = "the rules for the cluster cannot be written: "
+
+func keepsOldRules(finding hostsv1.Finding) bool {
+	return finding.Check == hostsv1.CheckClaim || strings.HasPrefix(finding.Message, RulesNotWritten)
 }
 
 // Chain refuses the packets for which it has no rule.

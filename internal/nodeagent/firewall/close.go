@@ -22,7 +22,7 @@ func closePorts(n *node.Node, f protocol.Firewall) {
 	n.Do(func() error {
 		conn, table := &nftables.Conn{}, &nftables.Table{Name: "slipway-ports", Family: nftables.TableFamilyINet}
 		chain := &nftables.Chain{Table: table, Name: "input", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookInput,
-Priority: nftables.ChainPriorityFilter}
+			Priority: nftables.ChainPriorityFilter}
 		wanted, mark := closingRules(f), userdata.AppendString(nil, userdata.TypeComment, "slipway "+f.Digest())
 		present, _ := conn.GetRules(table, chain) // a missing table has none
 		if len(present) == len(wanted) && (!f.Close || bytes.Equal(present[0].UserData, mark)) {

@@ -5,7 +5,6 @@ package firewall
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -47,7 +46,7 @@ func Run(n *node.Node, command string, input io.Reader) {
 		n.MakeFolder(protocol.FirewallFolder, 0o700)
 		n.Locked(protocol.FirewallFolder, patience, func() { apply(n, rules) })
 	case "keep":
-		go repeat(n, time.Second, func(n *node.Node) { closePorts(n, stored(n)) }) // it must not wait for ufw
+		go repeat(n, time.Second, func(n *node.Node) { closePorts(n, stored(n).Firewall) }) // it must not wait for ufw
 		repeat(n, 5*time.Second, keepOpen)
 	case "remove":
 		n.Locked(protocol.FirewallFolder, patience, func() { remove(n) })
@@ -56,13 +55,23 @@ func Run(n *node.Node, command string, input io.Reader) {
 	}
 }
 
-func stored(n *node.Node) (rules protocol.Firewall) {
-	n.Fail(json.Unmarshal([]byte(n.Get(rulesFile)), &rules))
-	return rules
+// request has the rules, and the digest by which the controllers know them.
+type request struct {
+	protocol.Firewall
+	ID string
+}
+
+func stored(n *node.Node) (last request) {
+	n.Fail(json.Unmarshal([]byte(n.Get(rulesFile)), &last))
+	return last
 }
 
 func apply(n *node.Node, rules protocol.Firewall) {
-	text, err := json.Marshal(rules)
+	id := rules.Digest()
+	if len(rules.Pods) == 0 { // a line that a manifest has lost must not cut the Pods off
+		rules.Pods = stored(n.Aside()).Pods
+	}
+	text, err := json.Marshal(request{rules, id})
 	n.Fail(err)
 	n.Store(rulesFile, string(text))
 	if n.Tree.Text(unitFile) != unitText || !n.Has(unitLink) {
@@ -75,7 +84,7 @@ func apply(n *node.Node, rules protocol.Firewall) {
 	closePorts(n, rules)
 	// The service may be an earlier agent. The lock keeps it from being in the middle of a change.
 	n.Aside().Systemctl("restart", "--no-block", protocol.FirewallUnit)
-	open(n, rules)
+	open(n)
 }
 
 // seenFile has the fingerprint after the last success.
@@ -90,21 +99,23 @@ func fingerprint(n *node.Node) string {
 func keepOpen(n *node.Node) {
 	n.Locked(protocol.FirewallFolder, patience, func() {
 		if fingerprint(n) != n.Get(seenFile) {
-			open(n, stored(n))
+			open(n)
 		}
 	})
 }
 
 // open reports a failure in the file that the controllers read, which then ask again and get its cause.
-func open(n *node.Node, rules protocol.Firewall) {
-	report, lines := n.Aside(), []string{rules.Digest()}
+func open(n *node.Node) {
+	last := stored(n)
+	rules, report, lines := last.Firewall, n.Aside(), []string{last.ID}
 	for _, address := range rules.Nodes {
 		lines = append(lines, address.String())
 	}
-	if rules.Open && ufwIsOn(n) {
+	// Rules that exist keep following the cluster.
+	if (rules.Open || ufwHasRules(n)) && ufwIsOn(n) {
 		setUFW(n, ufwRules(rules))
 	}
-	if rules.Open && firewalldIsOn(n) {
+	if (rules.Open || n.Has(policyFile(toHost))) && firewalldIsOn(n) {
 		setFirewalld(n, firewalldRules(rules))
 	}
 	if n.Store(seenFile, fingerprint(n)); !n.OK() {
@@ -117,7 +128,7 @@ func open(n *node.Node, rules protocol.Firewall) {
 // remove also cleans a firewall that was switched off meanwhile.
 func remove(n *node.Node) {
 	n.Aside().Systemctl("stop", protocol.FirewallUnit) // it may not exist
-	if strings.Contains(n.Get("/etc/ufw/user.rules"), hex.EncodeToString([]byte(ufwComment))) && n.Has("/usr/sbin/ufw") {
+	if ufwHasRules(n) && n.Has("/usr/sbin/ufw") {
 		setUFW(n, nil)
 	}
 	removePolicies(n)

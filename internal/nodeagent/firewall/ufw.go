@@ -4,6 +4,7 @@ package firewall
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
 	"regexp"
 	"slices"
@@ -17,6 +18,10 @@ import (
 const ufwComment = "managed by slipway"
 
 func ufwIsOn(n *node.Node) bool { return n.Listed("/etc/ufw/ufw.conf", "ENABLED=yes") }
+
+func ufwHasRules(n *node.Node) bool {
+	return strings.Contains(n.Get("/etc/ufw/user.rules"), hex.EncodeToString([]byte(ufwComment)))
+}
 
 // ufwRules has the words of "ufw show added".
 func ufwRules(f protocol.Firewall) (rules []string) {

@@ -40,3 +40,6 @@ elif command -v rpm >/dev/null; then
   done
 fi
 `
+
+// BusyRefusal precedes Care.Busy in the refusal of a reboot.
+const BusyRefusal = "the reboot has to wait: "

@@ -91,7 +91,7 @@ func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host,
 			return host.DeepCopy(), nil
 		}
 		if jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination) ||
-			jump != nil && host.Spec.Jump == nil && a.request.Site != "" && a.request.Site != host.Spec.Site {
+			(host.Spec.Site != "" || jump != nil && host.Spec.Jump == nil) && a.request.Site != "" && a.request.Site != host.Spec.Site {
 			continue
 		}
 		if found != nil {

@@ -74,7 +74,7 @@ func (m *mover) checkSpare(ctx context.Context, host *object) error {
 
 // isSameHost compares more than the keys, which clones of one image may share.
 func isSameHost(a, b *object) bool {
-	return !slices.ContainsFunc([]string{"address", "port", "hostKey"}, func(name string) bool {
+	return !slices.ContainsFunc([]string{"address", "port", "hostKey", "site"}, func(name string) bool {
 		return !equality.Semantic.DeepEqual(field(a.Object, "spec", name), field(b.Object, "spec", name))
 	})
 }

@@ -28,7 +28,6 @@ func rulesAreDue(s Snapshot) bool {
 	case facts.Admitted != nil:
 		return facts.RulesDigest != rules(s).Digest()
 	case facts.Joined:
-		// After a move or a restore, Hosts may be missing, whose nodes would be cut off.
 		return hosts.ClosesPorts(s.Cluster) && (s.Nodes != nil || facts.System.Firewall != "")
 	}
 	return hosts.ClosesPorts(s.Cluster) || facts.System.Firewall != "" && hosts.MayOpen(s.Host)
@@ -53,6 +52,11 @@ func rules(s Snapshot) protocol.Firewall {
 			wanted.Nodes = append(wanted.Nodes, address)
 		}
 	}
+	// After a move or a restore, Hosts may be missing, whose nodes would be cut off. So a running node first closes when the Nodes are known.
+	open := wanted
+	if open.Close = false; s.Nodes == nil && facts.Joined && (facts.Admitted == nil || facts.RulesDigest == open.Digest()) {
+		return open
+	}
 	return wanted
 }
 
@@ -63,9 +67,13 @@ func trafficFindings(s Snapshot) []hostsv1.Finding {
 		pods = hosts.PodRanges(s.Cluster)
 	}
 	found := append(hosts.CheckPorts(s.Host, s.Inspection.Facts, s.Others), hosts.CheckPodRules(s.Host, s.Inspection.Facts, pods)...)
+	if s.Cluster != nil && pods == nil && s.Inspection.Facts.Admitted != nil && hosts.MayOpen(s.Host) {
+		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError,
+			Message: "the firewall's rules need the range of Pods", Remedy: "set spec.clusterNetwork.pods of the Cluster"})
+	}
 	if s.LastFailure.OfOperation(operations.SetFirewall{}) {
 		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError,
-			Message: "the rules for the cluster cannot be written: " + s.LastFailure.Message, Remedy: "correct that on the host"})
+			Message: hosts.RulesNotWritten + s.LastFailure.Message, Remedy: "correct that on the host"})
 	}
 	return found
 }

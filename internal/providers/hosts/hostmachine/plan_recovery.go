@@ -3,6 +3,7 @@
 package hostmachine
 
 import (
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 )
 
@@ -51,6 +53,10 @@ func currentAttempt(s Snapshot) (attempt repair.Attempt, begins bool) {
 	last := repair.LastAttempt(s.Machine)
 	next := repair.Attempt{Step: repair.RestartingServices, Since: s.Now.UTC().Truncate(time.Second), BootID: s.Recovery.BootID}
 	switch {
+	case last.Step == repair.Rebooting && !last.Sent && s.Now.Sub(last.Since) > time.Minute &&
+		s.LastFailure != nil && strings.Contains(s.LastFailure.Message, protocol.BusyRefusal): // this must not lead to a replacement
+		last.Since = next.Since
+		return last, true
 	case s.Now.Before(last.Deadline()) && (last.Step == repair.Rebooting || !isUnreachable(s.Host)):
 		return last, false
 	case s.Recovery.BootID == "":

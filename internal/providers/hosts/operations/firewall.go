@@ -30,7 +30,7 @@ var (
 	// refusesAll matches policies, and rules without a condition.
 	refusesAll = regexp.MustCompile(`policy drop;|^((counter|log|prefix "[^"]*"|(level|flags|packets|bytes) \w+) )*(drop|reject|xt target "?REJECT)\b|` +
 		`^(:\w+|-A \w+( -m comment --comment ("[^"]*"|\S+))? -j) (DROP|REJECT)\b`)
-	acceptsRange = regexp.MustCompile(`(?:ip |-)([sd])(?:addr)? ([.0-9]+/\d+) (?:counter |-j )?(?:accept|ACCEPT)`)
+	acceptsRange = regexp.MustCompile(`(?m)^(?:ip |-A \w+ -)([sd])(?:addr)? ([.0-9]+/\d+) +(?:counter |-j )?(?:accept|ACCEPT)`)
 	plainChain   = regexp.MustCompile(`^[-\w. ]+$`)
 )
 

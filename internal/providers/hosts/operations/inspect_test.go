@@ -106,8 +106,8 @@ var inspections = map[string]struct {
 	"Red Hat has rebooted":      {files: bootedAt1050, preamble: installedAt("900 1049")},
 	"package from the future":   {files: bootedAt1050, preamble: installedAt("1900000000")},
 	"ufw and nftables": {
-		files: files{"etc/ufw/ufw.conf": "ENABLED=yes\n"},
-preamble: `nft() { printf 'table %s filter {\nchain %s {\ntype filter hook input priority 0; policy drop;\n }\n}\n' ip INPUT inet in; }`,
+		files:    files{"etc/ufw/ufw.conf": "ENABLED=yes\n"},
+		preamble: `nft() { printf 'table %s filter {\nchain %s {\ntype filter hook input priority 0; policy drop;\n }\n}\n' ip INPUT inet in; }`,
 		want: func(f *hosts.Facts) {
 			f.System.Firewall, f.Chains = "ufw", []hosts.Chain{{Table: "inet filter", Name: "in"}}
 		},

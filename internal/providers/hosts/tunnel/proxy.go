@@ -15,9 +15,11 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -73,8 +75,12 @@ func (t *Tunnels) connect(ctx context.Context, cluster client.ObjectKey, address
 	slices.SortFunc(found.hosts, func(a, b hostsv1.Host) int { return cmp.Compare(a.Name, b.Name) })
 	last, _ := t.preferred.Load(cluster)
 	at := max(0, slices.IndexFunc(found.hosts, func(host hostsv1.Host) bool { return host.Name == last }))
-	first := t.race(ctx, slices.Concat(found.hosts[at:], found.hosts[:at])[:min(len(found.hosts), mostHosts)], address)
+	found.hosts = slices.Concat(found.hosts[at:], found.hosts[:at])
+	first := t.race(ctx, found)
 	if first.err != nil {
+		if len(found.hosts) > mostHosts {
+			t.preferred.Store(cluster, found.hosts[mostHosts].Name)
+		}
 		return nil, fmt.Errorf("Host %s: %w", first.host, first.err)
 	}
 	t.preferred.Store(cluster, first.host)
@@ -88,10 +94,10 @@ type attempt struct {
 }
 
 // race returns the first connection. Else it returns the failure of the first Host, so that conditions keep their text.
-func (t *Tunnels) race(ctx context.Context, all []hostsv1.Host, address string) attempt {
-	results, failure := make(chan attempt), attempt{host: all[0].Name, err: errors.New("no answer")}
-	try := func(host *hostsv1.Host) {
-		conn, err := t.dial(ctx, host, address)
+func (t *Tunnels) race(ctx context.Context, w way) attempt {
+	results, failure := make(chan attempt), attempt{host: w.hosts[0].Name, err: errors.New("no answer")}
+	try := func(host *hostsv1.Host, dial Dialer) {
+		conn, err := dial(ctx, host, w.endpoint)
 		select {
 		case results <- attempt{host.Name, conn, err}:
 		case <-ctx.Done():
@@ -100,19 +106,33 @@ func (t *Tunnels) race(ctx context.Context, all []hostsv1.Host, address string) 
 			}
 		}
 	}
-	for next, failed := 0, 0; failed < len(all) && ctx.Err() == nil; next++ {
-		if next < len(all) {
-			go try(&all[next])
+	for next, running := 0, 0; ctx.Err() == nil; next++ {
+		switch {
+		case next < min(len(w.hosts), mostHosts):
+			running++
+			go try(&w.hosts[next], t.dial)
+		case w.mayRoute:
+			running, w.mayRoute = running+1, false
+			go try(&hostsv1.Host{}, dialDirectly)
+		case running == 0:
+			return failure
 		}
 		select {
 		case result := <-results:
-			if failed++; result.err == nil {
+			if running--; result.err == nil {
 				return result
 			} else if result.host == failure.host {
 				failure = result
 			}
+			_, noLogin := errors.AsType[*hosts.Problem](result.err)
+			w.mayRoute = w.mayRoute && (noLogin || apierrors.IsForbidden(result.err))
 		case <-time.After(headStart):
 		}
 	}
 	return failure
+}
+
+// dialDirectly serves a user who has a route, but neither the keys nor a way to the jump host.
+func dialDirectly(ctx context.Context, _ *hostsv1.Host, address string) (net.Conn, error) {
+	return (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", address)
 }

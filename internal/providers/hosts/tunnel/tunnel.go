@@ -60,6 +60,8 @@ func New(ctx context.Context, objects client.Reader, dial Dialer) *Tunnels {
 type way struct {
 	endpoint string
 	hosts    []hostsv1.Host
+	// mayRoute is true if the endpoint is tried directly when SSH fails. That would not tell two sites apart.
+	mayRoute bool
 }
 
 // find takes the endpoint from the HostCluster, in which it cannot change.
@@ -70,23 +72,23 @@ func (t *Tunnels) find(ctx context.Context, key client.ObjectKey) (found way, er
 	}
 	err = cmp.Or(t.objects.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: cluster.Spec.InfrastructureRef.Name}, infrastructure),
 		t.objects.List(ctx, all, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy))
-	if err != nil || !hosts.ThroughSSH(all.Items, key.Name) {
+	if !hosts.ThroughSSH(all.Items, key.Name) && (err == nil || !infrastructure.Status.ThroughSSH) {
 		return found, err
 	}
 	// Servers ban a client that repeats a refused login, so only the check of a Host tries that.
 	found.hosts = slices.DeleteFunc(hosts.Serving(all.Items, key.Name), func(host hostsv1.Host) bool {
 		return conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse)
 	})
-	// Without SSH, there may still be a route. But it would not tell two sites apart.
-	if at := infrastructure.Spec.ControlPlaneEndpoint; len(found.hosts) > 0 || infrastructure.Spec.Site != "" {
+	found.mayRoute = infrastructure.Spec.Site == ""
+	if at := infrastructure.Spec.ControlPlaneEndpoint; len(found.hosts) > 0 || !found.mayRoute {
 		found.endpoint = net.JoinHostPort(at.Host, fmt.Sprint(at.Port))
 	}
-	return found, nil
+	return found, err
 }
 
 // Route adds the proxy to the kubeconfig of a cluster that needs it. A user's own proxy or server stays.
 func (t *Tunnels) Route(ctx context.Context, cluster client.ObjectKey, kubeconfig []byte) []byte {
-	found, _ := t.find(ctx, cluster) // a user who may not read Hosts connects directly
+	found, _ := t.find(ctx, cluster) // if the error matters, the proxy reports it
 	if found.endpoint == "" {
 		return kubeconfig
 	}

@@ -4,6 +4,7 @@ package tunnel
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 // twoSites has the clusters a and b at one endpoint, each with a silent Host and a working one.
@@ -70,6 +72,19 @@ func TestEachClusterReachesOnlyItsEndpoint(t *testing.T) {
 		}
 		if got := fmt.Sprint(response, err); !strings.Contains(got, test[2]) {
 			t.Errorf("got %s, want %s", got, test[2])
+		}
+	}
+}
+
+func TestRouteServesOnlyWithoutSSHAndSite(t *testing.T) {
+	server := httptest.NewServer(nil)
+	defer server.Close()
+	for failure, lacksSSH := range map[error]bool{&hosts.Problem{}: true, errors.New("connection refused"): false} {
+		tunnels := New(t.Context(), nil, func(context.Context, *hostsv1.Host, string) (net.Conn, error) { return nil, failure })
+		for _, mayRoute := range []bool{false, true} {
+			if got := tunnels.race(t.Context(), way{server.Listener.Addr().String(), make([]hostsv1.Host, 2), mayRoute}); (got.err == nil) != (lacksSSH && mayRoute) {
+				t.Errorf("%T, %t: got %v", failure, mayRoute, got.err)
+			}
 		}
 	}
 }
