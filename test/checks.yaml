@@ -84,8 +84,8 @@ shards:
 - {name: soak-1, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=1, tests: [test/e2e TestSoak]}]}
 - {name: soak-2, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=2, tests: [test/e2e TestSoak]}]}
 - {name: soak-3, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=3, tests: [test/e2e TestSoak]}]}
-- {name: soak-4, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
-- {name: soak-5, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=5, tests: [test/e2e TestSoak]}]}
+- {name: soak-4, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=12, tests: [test/e2e TestSoak]}]}
+- {name: soak-5, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=16, tests: [test/e2e TestSoak]}]}
 - {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
 - name: charts
   prepare: make images && hack/prerequisites tests

@@ -22,8 +22,8 @@ import (
 func TestOnlyEscapedTextReachesTerminal(t *testing.T) {
 	allowed := map[string][]string{
 		"os.Stdout": {"main.go"}, "os.Stderr": {"main.go"}, "fmt.Print": nil, "fmt.Println": nil, "fmt.Printf": nil,
-		// For JSON and YAML, kubeconfigs, completion scripts and cursor control.
-		"terminal.Unwrap": {"output.go", "access.go", "create.go", "getkubeconfig.go", "completion.go", "progress.go", "watchtree.go"},
+		// For JSON and YAML, kubeconfigs, completion scripts, cursor control, and the user's own program in a tunnel.
+		"terminal.Unwrap": {"output.go", "access.go", "create.go", "getkubeconfig.go", "completion.go", "progress.go", "watchtree.go", "tunnel.go"},
 	}
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) == 0 {

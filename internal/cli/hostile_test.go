@@ -58,6 +58,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway access credential":  {{hostileName}, {hostileName, "--context", hostileText}},
 		"slipway get machines":       {{"-o", "wide"}, {"-o", "name"}, {hostileText}, {"-l", hostileText}},
 		"slipway get hosts":          {{}, {"--cluster", hostileText}},
+		"slipway tunnel":             {{hostileName, "--", hostileText}, {hostileText, "--", "true"}},
 		"slipway get snapshots":      {{}},
 		"slipway get manifest":       {{hostileName}},
 		"slipway get classes":        {{}, {"-A"}, {"-o", "yaml"}},

@@ -29,12 +29,15 @@ With --output-file, that file works until Ctrl-C. A cluster without a jump host 
 		Example: `  slipway tunnel prod -- kubectl get nodes
   slipway tunnel prod --output-file prod.kubeconfig`,
 		Args: func(command *cobra.Command, arguments []string) error {
-			if file == "" && len(arguments) > 1 && command.ArgsLenAtDash() == 1 || file != "" && len(arguments) == 1 {
-				return nil
+			if dash := command.ArgsLenAtDash(); dash >= 0 {
+				arguments = arguments[:max(0, len(arguments)-(command.Flags().NArg()-dash))]
 			}
-			return operations.UsageErrorf("name a cluster, and then either --output-file or a command, as in: slipway tunnel prod -- kubectl get nodes")
+			return oneName("cluster")(command, arguments)
 		},
 		RunE: func(command *cobra.Command, arguments []string) error {
+			if (file == "") == (len(arguments) == 1) {
+				return operations.UsageErrorf("add either --output-file or a command, as in: slipway tunnel prod -- kubectl get nodes")
+			}
 			return t.tunnel(command.Context(), target, arguments[0], file, arguments[1:])
 		},
 		ValidArgsFunction: t.completeClusters(&target),

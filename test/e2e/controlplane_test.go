@@ -88,7 +88,7 @@ func (w *workloadCluster) waitForRollout(t *testing.T, to string, problem func(m
 // etcdMembers reads the names of the healthy members, of the leader, and the problems of the other members.
 func (w *workloadCluster) etcdMembers(t *testing.T) (healthy []string, leader string, problems []string) {
 	t.Helper()
-	connections := workloadapi.New(workloadapi.Options{Secrets: w.management.api, Log: logr.Discard()})
+	connections := workloadapi.New(workloadapi.Options{Secrets: w.management.api, Router: w.management, Log: logr.Discard()})
 	defer connections.Forget(w.key)
 	var nodes []string
 	for _, node := range w.nodes(t) {

@@ -36,7 +36,7 @@ func TestFromGit(t *testing.T) {
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}
 	p := newHostPool(t, hosts...)
 	flux, text := filepath.Join(t.TempDir(), "flux"), p.hostManifests(hosts)+string(example)
-	p.must(programs.Build(flux, repoRoot+"/test/upstream/flux", "./apply"))
+	p.must(programs.Build(flux, repoRoot+"/test/upstream/flux", "."))
 	commit := func(edits ...string) {
 		text = strings.NewReplacer(edits...).Replace(text)
 		if got := p.run(nil, text, flux, filepath.Join(p.home, "kubeconfig")); got.exitCode != 0 || len(edits) == 0 && strings.Contains(got.stdout, "configured") {

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
+	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -18,7 +20,7 @@ var soakFaults = map[string][]soakStep{
 	},
 	"links": {
 		{name: "link@", do: script(linkDown), end: script(linkUp), cause: "HOST", harmlessElsewhere: true},
-		{name: "jump-host", do: onGate((*soak).powerOff), end: onGate((*soak).powerOn), cause: `Host server-\d.*:22 `, harmless: true},
+		{name: "jump-host", do: (*soak).loseGate, end: (*soak).restoreGate, cause: `Host server-\d.*:22 `, harmless: true},
 		{name: "link-flap@", do: script(linkDown + "; sleep 3; " + linkUp), cause: "HOST"},
 	},
 	"rules": {
@@ -91,8 +93,21 @@ func both(first, second soakAction) soakAction {
 	}
 }
 
-func onGate(action soakAction) soakAction {
-	return func(s *soak, _ *testhosts.Host) { action(s, s.gate) }
+// loseGate outlasts the grace period of Nodes, with a health check that has no patience.
+func (s *soak) loseGate(*testhosts.Host) {
+	s.mustKubectl(`{apiVersion: cluster.x-k8s.io/v1beta2, kind: MachineHealthCheck, metadata: {name: eager}, spec: {clusterName: prod,
+  selector: {matchLabels: {cluster.x-k8s.io/cluster-name: prod}}, checks: {unhealthyNodeConditions: [{type: Ready, status: Unknown, timeoutSeconds: 1}]}}}`,
+		"apply", "-f", "-")
+	s.powerOff(s.gate)
+	time.Sleep(nodeGrace)
+}
+
+func (s *soak) restoreGate(*testhosts.Host) {
+	s.powerOn(s.gate)
+	s.expectRecovery()
+	if got := s.mustShell("kubectl get machines -o yaml; kubectl delete machinehealthcheck eager"); strings.Contains(got, repair.AttemptAnnotation) {
+		s.t.Errorf("a repair has begun: %s", got)
+	}
 }
 
 func everywhere(action soakAction) soakAction {

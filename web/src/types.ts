@@ -19,6 +19,17 @@ export interface Change {
   fields?: FieldChange[];
 }
 
+export interface Chart {
+  namespace: string;
+  name: string;
+  version?: string;
+  state: string;
+  tone: string;
+  message?: string;
+  why?: Why;
+  releases?: Chart[];
+}
+
 export interface ChartForecast {
   chart: string;
   releases?: ReleaseEffect[];

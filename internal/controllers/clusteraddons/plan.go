@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -141,5 +142,20 @@ func planAddon(s Snapshot, name string) step {
 	if err != nil {
 		return waitIn(addons.Lacking, fmt.Sprintf("annotation %s: %s", addons.AddressesAnnotation, err), 0)
 	}
+	// The commands check the annotation. A Service with the address of a Node would take its traffic.
+	if node := nodeWithin(s.Nodes, ranges); node != "" && s.Cluster.Annotations[addons.AddressesAnnotation] == "" {
+		return waitIn(addons.Lacking, "loadBalancer.addresses has the address of Node "+node+"; leave it out", waitRecheck)
+	}
 	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
+}
+
+func nodeWithin(nodes []corev1.Node, ranges []addons.Range) string {
+	for _, node := range nodes {
+		for _, address := range node.Status.Addresses {
+			if own, _ := addons.ParseRanges(address.Address); len(own) > 0 && slices.ContainsFunc(ranges, own[0].Overlaps) {
+				return node.Name
+			}
+		}
+	}
+	return ""
 }

@@ -69,7 +69,7 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 		return plan.Block("MachineMissing", fmt.Sprintf("HostMachine %s does not exist or has another Host, and its node may still run; "+
 			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name))
 	case rulesAreDue(s):
-		return plan.Act("Admitting", "", operations.Do(operations.SetFirewall{On: on(s), Rules: rules(s)}, "its rules differ from those of its cluster"))
+		return plan.Act("Admitting", "", operations.Do(operations.SetFirewall{On: on(s), Rules: rules(s)}, "it lacks its cluster's current rules"))
 	case host.DeletionTimestamp != nil:
 		return plan.Block(clusterv1.DeletingReason, fmt.Sprintf("HostMachine %s uses the Host; delete its Machine, which then goes to another Host", claim.Machine))
 	}

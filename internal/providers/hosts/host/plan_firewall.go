@@ -60,7 +60,7 @@ func rules(s Snapshot) protocol.Firewall {
 	return wanted
 }
 
-// trafficFindings are those of firewalls, on the host and in the network.
+// trafficFindings are about firewalls, on the host and in the network.
 func trafficFindings(s Snapshot) []hostsv1.Finding {
 	var pods []netip.Prefix
 	if s.Cluster != nil {

@@ -132,7 +132,7 @@ func (t *Tunnels) race(ctx context.Context, w way) attempt {
 	return failure
 }
 
-// dialDirectly serves a user who has a route, but neither the keys nor a way to the jump host.
+// dialDirectly serves a user with a route, but without the keys or a way to the jump host.
 func dialDirectly(ctx context.Context, _ *hostsv1.Host, address string) (net.Conn, error) {
 	return (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", address)
 }

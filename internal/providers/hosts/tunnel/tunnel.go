@@ -60,7 +60,7 @@ func New(ctx context.Context, objects client.Reader, dial Dialer) *Tunnels {
 type way struct {
 	endpoint string
 	hosts    []hostsv1.Host
-	// mayRoute is true if the endpoint is tried directly when SSH fails. That would not tell two sites apart.
+	// mayRoute is true if the endpoint is tried directly when SSH fails. That would not distinguish two sites.
 	mayRoute bool
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command apply applies its input as Flux does, to the namespace default of the kubeconfig that its argument names.
+// Command flux applies its input as Flux does, to the namespace default of the kubeconfig that its argument names.
+// Its tests let that library manage clusters in memory; run them with: make e2e-flux
 package main
 
 import (

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+)
+
+func TestBusyHostIsNotGivenUp(t *testing.T) {
+	for message, want := range map[string]repair.Step{protocol.BusyRefusal + "dpkg": repair.Rebooting, "no space": ""} {
+		s := Snapshot{Now: time.Now(), Machine: &clusterv1.Machine{}, Recovery: &Recovery{}, LastFailure: &plan.Failure{Message: message}}
+		old := repair.Attempt{Step: repair.Rebooting, Since: s.Now.Add(-time.Hour), BootID: "a"}
+		s.Machine.Annotations = map[string]string{repair.AttemptAnnotation: records.Encode(old)}
+		s.Machine.Status.Conditions = []metav1.Condition{{Type: clusterv1.HealthCheckSucceededCondition}}
+		if got, _ := currentAttempt(s); got.Step != want || want != "" && !s.Now.Before(got.Deadline()) {
+			t.Errorf("%s: got %+v", message, got)
+		}
+	}
+}
