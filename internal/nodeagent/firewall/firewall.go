@@ -93,7 +93,7 @@ const seenFile = protocol.FirewallFolder + "/seen"
 // fingerprint changes when a firewall is enabled, reset or edited. Asking the programs would cost a second each time.
 func fingerprint(n *node.Node) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, ufwIsOn(n), n.Get("/etc/ufw/user.rules"), firewalldIsOn(n),
-		n.Get(policyFile(toHost)), n.Get(policyFile(toPods)))))
+		n.Get(zoneFile), n.Get(policyFile(toHost)), n.Get(policyFile(toPods)))))
 }
 
 func keepOpen(n *node.Node) {
@@ -116,7 +116,7 @@ func open(n *node.Node) {
 		setUFW(n, ufwRules(rules))
 	}
 	if (rules.Open || n.Has(policyFile(toHost))) && firewalldIsOn(n) {
-		setFirewalld(n, firewalldRules(rules))
+		setFirewalld(n, rules)
 	}
 	if n.Store(seenFile, fingerprint(n)); !n.OK() {
 		lines[0] = "failed"

@@ -14,6 +14,12 @@ import (
 // These policies come before all zones, and leave other packets to them. A zone for the nodes would also decide on their SSH.
 const toHost, toPods = "slipway-host", "slipway-pods"
 
+// podZone has the Pods' ranges, because firewalld 2 applies no policy between two interfaces that are in no zone.
+const (
+	podZone  = "slipway"
+	zoneFile = "/etc/firewalld/zones/" + podZone + ".xml"
+)
+
 // runtimeFile has the rules to add again after a reload.
 const runtimeFile = protocol.FirewallFolder + "/runtime"
 
@@ -54,7 +60,11 @@ func firewalldRules(f protocol.Firewall) map[string][]string {
 }
 
 // setFirewalld reloads only for a new policy, because a reload interrupts new connections and may flush the rules of kube-proxy.
-func setFirewalld(n *node.Node, rules map[string][]string) {
+func setFirewalld(n *node.Node, f protocol.Firewall) {
+	rules := firewalldRules(f)
+	if !n.Has(zoneFile) {
+		n.Run("firewall-cmd", "--permanent", "--new-zone="+podZone)
+	}
 	for name, egress := range map[string]string{toHost: "HOST", toPods: "ANY"} {
 		if n.Has(policyFile(name)) {
 			continue
@@ -63,7 +73,8 @@ func setFirewalld(n *node.Node, rules map[string][]string) {
 		n.Store(draft, `<policy target="CONTINUE"><ingress-zone name="ANY"/><egress-zone name="`+egress+`"/></policy>`)
 		n.Run("firewall-cmd", "--permanent", "--new-policy-from-file="+draft, "--name="+name)
 	}
-	if len(without([]string{toHost, toPods}, strings.Fields(n.Run("firewall-cmd", "--get-policies")))) > 0 || n.Has(runtimeFile) {
+	loaded := strings.Fields(n.Run("firewall-cmd", "--get-policies") + " " + n.Run("firewall-cmd", "--get-zones"))
+	if len(without([]string{toHost, toPods, podZone}, loaded)) > 0 || n.Has(runtimeFile) {
 		reload(n)
 	}
 	for _, name := range []string{toHost, toPods} {
@@ -72,6 +83,14 @@ func setFirewalld(n *node.Node, rules map[string][]string) {
 			present := strings.Split(n.Run(append(command, "--list-rich-rules")...), "\n")
 			runForEach(n, command, "--add-rich-rule=", without(rules[name], present))
 			runForEach(n, command, "--remove-rich-rule=", without(present, rules[name]))
+		}
+	}
+	for _, pods := range f.Pods {
+		for _, command := range []string{"firewall-cmd --permanent", "firewall-cmd"} {
+			asked := n.Aside() // the administrator may have chosen a zone
+			if asked.Run(append(strings.Fields(command), "--get-zone-of-source="+pods.String())...); !asked.OK() {
+				n.Run(append(strings.Fields(command), "--zone="+podZone, "--add-source="+pods.String())...)
+			}
 		}
 	}
 }
@@ -87,7 +106,7 @@ func runForEach(n *node.Node, command []string, flag string, values []string) {
 }
 
 func removePolicies(n *node.Node) {
-	n.Remove(policyFile(toHost), policyFile(toHost)+".old", policyFile(toPods), policyFile(toPods)+".old")
+	n.Remove(zoneFile, zoneFile+".old", policyFile(toHost), policyFile(toHost)+".old", policyFile(toPods), policyFile(toPods)+".old")
 	if firewalldIsOn(n) && (strings.Contains(n.Run("firewall-cmd", "--get-policies"), "slipway-") || n.Has(runtimeFile)) {
 		reload(n)
 	}
@@ -102,7 +121,7 @@ func reload(n *node.Node) {
 	n.Run("firewall-cmd", "--reload")
 	for _, entry := range without(n.Lines(runtimeFile), list()) {
 		zone, flag, _ := strings.Cut(entry, " ")
-		n.Aside().Run("firewall-cmd", "--zone="+zone, flag) // it fails for a zone or service that the administrator has deleted
+		n.Aside().Run("firewall-cmd", "--zone="+zone, flag) // it fails for a zone or service that was deleted
 	}
 	n.Remove(runtimeFile)
 }
