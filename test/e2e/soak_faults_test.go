@@ -20,7 +20,7 @@ var soakFaults = map[string][]soakStep{
 	},
 	"links": {
 		{name: "link@", do: script(linkDown), end: script(linkUp), cause: "HOST", harmlessElsewhere: true},
-		{name: "jump-host", do: (*soak).loseGate, end: (*soak).restoreGate, cause: `Host server-\d.*:22 `, harmless: true},
+		{name: "jump-host", do: (*soak).loseGate, end: (*soak).restoreGate, cause: "^HostMachine.*jump host", harmless: true},
 		{name: "link-flap@", do: script(linkDown + "; sleep 3; " + linkUp), cause: "HOST"},
 	},
 	"rules": {

@@ -67,6 +67,9 @@ type Problem struct {
 	Message, Remedy string
 }
 
+// OfJump begins the message of a Problem that proves nothing about the host itself.
+const OfJump = "its jump host fails: "
+
 func (p *Problem) Error() string { return p.Message + "; " + p.Remedy }
 
 // FailureReason is the reason for conditions.

@@ -4,6 +4,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -12,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/podadmission"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -33,6 +35,9 @@ func (a analysis) current(start clustertree.Object, chain Chain) Chain {
 		return Chain{Problems: []Problem{problem}}
 	case root.Condition.Type == clusterv1.EtcdQuorumLostCondition:
 		for _, fault := range a.faults(analysis.brokenPart, analysis.failedHost) {
+			if strings.Contains(fault.Condition.Message, hosts.OfJump) { // etcd may well work, and a recovery would lose writes
+				return Chain{Problems: []Problem{fault}}
+			}
 			chain.Problems[len(chain.Problems)-1].Condition.Message += "\n" + CauseText(fault)
 		}
 		return chain

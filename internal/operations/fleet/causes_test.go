@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/podadmission"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -66,6 +67,7 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"no quorum to delete":  {with(held, unready("b", silent, off)...), "^Host server-a", "host check", "lose-data"},
 		"protected":            {with(held, silent, off, "Machine/a @"+clusterv1.DeletionProtectionAnnotation+" true"), "", "protection-'? manual.*delete", ""},
 		"quorum lost":          {[]string{lost, off, "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^[^|]*Host server-a", "recover", "delete"},
+		"jump host lost":       {[]string{lost, off + hosts.OfJump + "off", "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^Host.*jump", "host check", "recover"},
 		"unreachable":          {unready("a", lost, noDNS, webhook), `^no API\|$`, "readyz", "cure"},
 		"unreachable host":     {[]string{lost, off}, "^Host server-a", "host check", ""},
 		"webhook":              {unready("a", member, webhook), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},

@@ -106,3 +106,7 @@
   broken:
   - "machinedeployments.cluster.x-k8s.io v1beta2.spec.selector: new rule self == oldSelf || "
   - "machinesets.cluster.x-k8s.io v1beta2.spec.selector: new rule self == oldSelf || "
+
+- reason: The rule applies only to an object with the field site, which these versions lack.
+  broken:
+  - "hostclusters.infrastructure.slipway.dev v1alpha1: new rule !has(oldSelf.status) || !has(oldSelf.status.initialization) || !has(oldSelf.spec.site) || "

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 // Pool keeps one connection to each target, and more if its sshd limits their sessions.
@@ -106,7 +108,9 @@ func (p *Pool) dialerFor(ctx context.Context, target Target) (dial dialer, done 
 	}
 	via := Target{Server: target.Jump}
 	jump, err := p.acquire(ctx, via)
-	if err != nil {
+	if problem, known := errors.AsType[*hosts.Problem](err); known {
+		return nil, nil, &hosts.Problem{Reason: problem.Reason, Message: hosts.OfJump + problem.Message, Remedy: problem.Remedy}
+	} else if err != nil {
 		return nil, nil, err
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
