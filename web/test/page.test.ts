@@ -468,23 +468,6 @@ test("Hosts are free, claimed or quarantined", async () => {
   await inspect();
 });
 
-test("a chart shows its releases, the failed one first", async () => {
-  const [apiVersion, source] = ["addons.cluster.x-k8s.io/v1alpha1", { repoURL: "https://charts.invalid", chartName: "shop", version: "2.0.0" }];
-  const create = async (kind: string, name: string, spec: object, status: string, reason: string) => {
-    const labels = { "helmreleaseproxy.addons.cluster.x-k8s.io/helmchartproxy-name": "shop" };
-    await m.apply(JSON.stringify({ apiVersion, kind, metadata: { name, labels }, spec: { ...source, ...spec } }));
-    await m.patch(`${kind} ${name} --subresource status`, { status: { conditions: [{ ...condition("Ready", status, reason, html), observedGeneration: 1 }] } });
-  };
-  await visit(page, "charts");
-  await card(page, "No charts yet").waitFor();
-  await create("HelmChartProxy", "shop", { clusterSelector: { matchLabels: { shop: "yes" } } }, "False", "WaveStopped");
-  await create("HelmReleaseProxy", "a", { clusterRef: { name: "formed" } }, "True", "HelmReleaseDeployed");
-  await create("HelmReleaseProxy", "b", { clusterRef: { name: "plain" } }, "False", "HelmInstallOrUpgradeFailed");
-  await page.getByText("HelmInstallOrUpgradeFailed").waitFor();
-  assert.match(await card(page, "default/shop").innerText(), /WaveStopped.*<img.*plain.*2\.0\.0.*Failed.*formed.*Deployed/s);
-  await inspect();
-});
-
 test("names and messages with HTML are text", async () => {
   assert.equal(await page.getByText(`failure domain ${html}`).count(), 3);
   const conditions = [condition("SetAside", "True", "Crashed", html)];
@@ -503,4 +486,21 @@ test("names and messages with HTML are text", async () => {
       .waitFor();
     assert.equal(await page.locator("main img, main i").count(), 0);
   }
+});
+
+test("a chart shows its releases, the failed one first", async () => {
+  const [apiVersion, source] = ["addons.cluster.x-k8s.io/v1alpha1", { repoURL: "https://charts.invalid", chartName: "shop", version: "2.0.0" }];
+  const create = async (kind: string, name: string, spec: object, status: string, reason: string) => {
+    const labels = { "helmreleaseproxy.addons.cluster.x-k8s.io/helmchartproxy-name": "shop" };
+    await m.apply(JSON.stringify({ apiVersion, kind, metadata: { name, labels }, spec: { ...source, ...spec } }));
+    await m.patch(`${kind} ${name} --subresource status`, { status: { conditions: [{ ...condition("Ready", status, reason, html), observedGeneration: 1 }] } });
+  };
+  await visit(page, "charts");
+  await card(page, "No charts yet").waitFor();
+  await create("HelmChartProxy", "shop", { clusterSelector: { matchLabels: { shop: "yes" } } }, "False", "WaveStopped");
+  await create("HelmReleaseProxy", "a", { clusterRef: { name: "formed" } }, "True", "HelmReleaseDeployed");
+  await create("HelmReleaseProxy", "b", { clusterRef: { name: "plain" } }, "False", "HelmInstallOrUpgradeFailed");
+  await page.getByText("HelmInstallOrUpgradeFailed").waitFor();
+  assert.match(await card(page, "default/shop").innerText(), /WaveStopped.*<img.*plain.*2\.0\.0.*Failed.*formed.*Deployed/s);
+  await inspect();
 });
