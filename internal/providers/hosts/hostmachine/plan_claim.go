@@ -49,7 +49,10 @@ func unusable(s Snapshot) string {
 	if mismatch := need(s).Recheck(*s.Host, *s.Facts, s.Hosts); mismatch != "" {
 		return "it is a host " + mismatch
 	}
-	return hosts.Errors(append(hosts.CheckFree(s.Host, *s.Facts, nil), hosts.CheckPodRules(s.Host, *s.Facts, nil)...))
+	if missing := hosts.Errors(hosts.CheckPodRules(s.Host, *s.Facts, nil)); missing != "" {
+		return missing
+	}
+	return hosts.Errors(hosts.CheckFree(s.Host, *s.Facts, nil))
 }
 
 func choose(s Snapshot) plan.Decision {
