@@ -51,7 +51,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 func identity(host *hostsv1.Host) string {
 	system := host.Status.System
 	return fmt.Sprint(system.Hostname, " ", system.MachineID, " ", system.MACAddress, " ", system.ProductUUID, " ", system.NodeAddress, " ", system.MTU,
-		hosts.HasFirewall(host))
+		hosts.HasFirewall(host), host.Spec.Site)
 }
 
 // comparedHosts returns the free Hosts, whose checks compare them with one. Its earlier identity is unknown here, and rarely changes.
