@@ -34,7 +34,7 @@ type Facts struct {
 	RulesDigest string
 	// Joined is true after kubeadm has configured the kubelet.
 	Joined bool
-	// Firewalls are those that Slipway can neither open nor try. Runtimes are programs, Leftovers are paths, and Ports are Kubernetes' ports in use.
+	// Firewalls lists unsupported firewall settings. Runtimes are programs, Leftovers are paths, and Ports are Kubernetes' ports in use.
 	Firewalls, Runtimes, Leftovers []string
 	Ports                          []int
 	NoDefaultRoute                 bool
