@@ -27,7 +27,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/personal"
-	"github.com/slipway-project/slipway/internal/operations/personalaccess"
+	"github.com/slipway-project/slipway/internal/operations/kubeconfigs"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 
@@ -160,7 +160,7 @@ func (p personalTest) checkRefusals(viewer *rest.Config) {
 // checkEndOfAccess needs bob, whose access lasts one hour.
 func (p personalTest) checkEndOfAccess(bob *rest.Config) {
 	self := client.ObjectKey{Namespace: "team", Name: "self"}
-	credential, err := personalaccess.Obtain(p.Context(), bob, personal.Request{Cluster: self, Lifetime: personal.MaxLifetime})
+	credential, err := kubeconfigs.Obtain(p.Context(), bob, personal.Request{Cluster: self, Lifetime: personal.MaxLifetime})
 	if left := time.Until(credential.Leaf().NotAfter); err != nil || left > time.Hour+time.Minute {
 		p.Errorf("the certificate lasts %s: %v", left, err)
 	}
@@ -181,7 +181,7 @@ func expectPersonal(t *testing.T, user *rest.Config, cluster client.ObjectKey, r
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	eventually.NoProblem(t, "the answer has "+part, func() string {
-		credential, err := personalaccess.Obtain(ctx, user, personal.Request{Cluster: cluster, Role: role, Lifetime: time.Hour})
+		credential, err := kubeconfigs.Obtain(ctx, user, personal.Request{Cluster: cluster, Role: role, Lifetime: time.Hour})
 		if got := fmt.Sprint(credential.Leaf().Subject, err); !strings.Contains(got, part) {
 			return got
 		}

@@ -10,7 +10,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
-	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 
@@ -34,10 +34,10 @@ func testSnapshotsInMemory(f *testManagement) {
 		})
 	}
 	waitForReport(true)
-	if err := snapshotting.Request(f.Context(), f.client, cluster, time.Now()); err != nil {
+	if err := recovery.RequestSnapshot(f.Context(), f.client, cluster, time.Now()); err != nil {
 		f.Fatal(err)
 	}
-	if _, err := snapshotting.Await(f.Context(), f.client, key, eventually.Limit); err == nil || !strings.Contains(err.Error(), "cluster in memory") {
+	if _, err := recovery.AwaitSnapshot(f.Context(), f.client, key, eventually.Limit); err == nil || !strings.Contains(err.Error(), "cluster in memory") {
 		f.Errorf("the request ends with: %v", err)
 	}
 	f.patch(policy, "all", `{"spec":{"clusterSelector":{"matchLabels":{"tier":"other"}}}}`)

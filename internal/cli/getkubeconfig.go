@@ -21,7 +21,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/personal"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/kubeconfigs"
-	"github.com/slipway-project/slipway/internal/operations/personalaccess"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -85,7 +84,7 @@ stay as they are. Merge again to renew the credentials.`,
 }
 
 func (t *tool) getKubeconfig(ctx context.Context, flags kubeconfigFlags, name string) error {
-	if err := personalaccess.Check(flags.certificate); err != nil {
+	if err := kubeconfigs.CheckPersonal(flags.certificate); err != nil {
 		return err
 	}
 	m, cluster, err := t.findCluster(ctx, flags.target, name, harmlessUse)

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -64,7 +64,7 @@ func (t *tool) listSnapshotsCommand(command *cobra.Command) *cobra.Command {
 	return command
 }
 
-type snapshotReader func() (list []snapshotting.Listed, damaged []error, err error)
+type snapshotReader func() (list []recovery.Listed, damaged []error, err error)
 
 // openSnapshotList also returns the message for an empty list.
 func (t *tool) openSnapshotList(ctx context.Context, flags listFlags, place string) (read snapshotReader, none string, err error) {
@@ -78,8 +78,8 @@ func (t *tool) openSnapshotList(ctx context.Context, flags listFlags, place stri
 		if err != nil {
 			return nil, "", err
 		}
-		read = func() ([]snapshotting.Listed, []error, error) {
-			return snapshotting.List(ctx, from, owner.key, owner.uid)
+		read = func() ([]recovery.Listed, []error, error) {
+			return recovery.List(ctx, from, owner.key, owner.uid)
 		}
 		return read, fmt.Sprintf("No snapshots of cluster %s in %s.", owner.key, from), nil
 	}
@@ -87,12 +87,12 @@ func (t *tool) openSnapshotList(ctx context.Context, flags listFlags, place stri
 	if err != nil {
 		return nil, "", err
 	}
-	return func() ([]snapshotting.Listed, []error, error) {
+	return func() ([]recovery.Listed, []error, error) {
 		clusters, err := l.query.List(ctx, l.m.client)
 		if err != nil {
 			return nil, nil, fmt.Errorf("list Clusters: %w", err)
 		}
-		return snapshotting.ListAll(ctx, l.m.client, clusters.(*clusterv1.ClusterList).Items)
+		return recovery.ListAll(ctx, l.m.client, clusters.(*clusterv1.ClusterList).Items)
 	}, fmt.Sprintf("No snapshots of the selected clusters in %s; see: slipway snapshot create --help", l.where()), nil
 }
 
@@ -105,7 +105,7 @@ func (t *tool) listSnapshots(ctx context.Context, flags listFlags, read snapshot
 	case failure != nil && len(list) == 0:
 		return failure
 	case flags.output.isData() && !flags.watch:
-		return cmp.Or(flags.output.print(t.out, append([]snapshotting.Listed{}, list...)), failure)
+		return cmp.Or(flags.output.print(t.out, append([]recovery.Listed{}, list...)), failure)
 	case !flags.output.isTable():
 	case len(list) == 0:
 		fmt.Fprintln(t.err, terminal.EscapeLine(none))
@@ -132,7 +132,7 @@ func (t *tool) listSnapshots(ctx context.Context, flags listFlags, read snapshot
 	return nil
 }
 
-func snapshotEntries(list []snapshotting.Listed, flags listFlags, now time.Time) (heading []string, entries []listEntry) {
+func snapshotEntries(list []recovery.Listed, flags listFlags, now time.Time) (heading []string, entries []listEntry) {
 	heading = []string{"NAMESPACE", "CLUSTER", "NAME", "AGE", "REASON", "KUBERNETES", "ETCD", "REVISION", "NODES", "SIZE", "ORIGIN"}
 	first, end := 1, len(heading)
 	if flags.target.allNamespaces {
@@ -140,7 +140,7 @@ func snapshotEntries(list []snapshotting.Listed, flags listFlags, now time.Time)
 	} else if flags.cluster != "" {
 		first, heading[end-1] = 2, "CLUSTER"
 	}
-	if !slices.ContainsFunc(list, func(s snapshotting.Listed) bool { return s.Origin != "" }) {
+	if !slices.ContainsFunc(list, func(s recovery.Listed) bool { return s.Origin != "" }) {
 		end--
 	}
 	for _, s := range list {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/maintenance"
+	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -41,14 +41,14 @@ ends, begun machines are completed, and the others wait again.`,
 			if end && length != 0 {
 				return operations.UsageErrorf("--for and --end exclude each other")
 			}
-			if err := maintenance.CheckDuration(length); err != nil && !end {
+			if err := rollout.CheckOverride(length); err != nil && !end {
 				return err
 			}
 			m, cluster, err := t.findCluster(command.Context(), target, arguments[0], destructiveUse)
 			if err != nil {
 				return err
 			}
-			result, err := maintenance.Override(command.Context(), m.client, cluster, t.now(), length)
+			result, err := rollout.OverrideWindows(command.Context(), m.client, cluster, t.now(), length)
 			if err == nil {
 				fmt.Fprintln(t.out, terminal.EscapeLine(result))
 			}
@@ -64,7 +64,7 @@ ends, begun machines are completed, and the others wait again.`,
 
 // noteWindow reports a closed window before or after a command starts planned work.
 func (t *tool) noteWindow(ctx context.Context, m *managementCluster, cluster client.ObjectKey) {
-	if t.windowNotice = maintenance.Notice(ctx, m.client, cluster, t.now()); t.windowNotice != "" {
+	if t.windowNotice = rollout.WindowNotice(ctx, m.client, cluster, t.now()); t.windowNotice != "" {
 		t.printNote("%s", t.windowNotice)
 	}
 }
@@ -74,7 +74,7 @@ var errHeld = errors.New("no maintenance window opens within the time limit of t
 
 // reportHold names each closed window once.
 func (t *tool) reportHold(a clusterWait, tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Time, p *progress) error {
-	text, late := maintenance.Held(tree, problems, deadline)
+	text, late := rollout.HeldByWindow(tree, problems, deadline)
 	if text == "" || !a.planned {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (t *tool) reportHold(a clusterWait, tree clustertree.Tree, problems []diagn
 	p.failed()
 	advice := ""
 	if a.operation == "upgrade" { // only its workers depend on the command
-		advice = maintenance.WaitAdvice(tree.Window.Opens, t.now())
+		advice = rollout.WindowAdvice(tree.Window.Opens, t.now())
 	}
 	return fmt.Errorf("Cluster %s is not %s yet: %w. The %s continues in the next window%s", a.key, a.targetState, errHeld, a.operation,
 		advice)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/personal"
-	"github.com/slipway-project/slipway/internal/operations/personalaccess"
+	"github.com/slipway-project/slipway/internal/operations/kubeconfigs"
 )
 
 func addPersonalFlags(command *cobra.Command, request *personal.Request) {
@@ -45,7 +45,7 @@ slipway get kubeconfig --personal run this command, which caches and renews the 
 }
 
 func (t *tool) printCredential(ctx context.Context, flags targetFlags, request personal.Request) error {
-	if err := personalaccess.Check(request); err != nil {
+	if err := kubeconfigs.CheckPersonal(request); err != nil {
 		return err
 	}
 	home, _ := datadir.DefaultHome() // personal kubeconfigs set $KUBECONFIG
@@ -57,7 +57,7 @@ func (t *tool) printCredential(ctx context.Context, flags targetFlags, request p
 		}
 		flags.context = loaded.contextName
 	}
-	profile, err := personalaccess.NewProfile(request, source.paths, flags.context, "")
+	profile, err := kubeconfigs.NewProfile(request, source.paths, flags.context, "")
 	if err != nil {
 		return err
 	}
@@ -69,8 +69,8 @@ func (t *tool) printCredential(ctx context.Context, flags targetFlags, request p
 	return output.print(t.out, answer)
 }
 
-func (t *tool) plugin(profile personalaccess.Profile) personalaccess.Plugin {
-	return personalaccess.Plugin{Profile: profile, Now: t.now, Warn: t.warnf, Management: func() (*rest.Config, error) {
+func (t *tool) plugin(profile kubeconfigs.Profile) kubeconfigs.Plugin {
+	return kubeconfigs.Plugin{Profile: profile, Now: t.now, Warn: t.warnf, Management: func() (*rest.Config, error) {
 		loaded, err := kubeconfigSource{paths: profile.Files, origin: "the personal kubeconfig"}.loadConfig(profile.Context)
 		if err != nil {
 			cause, _, _ := strings.Cut(err.Error(), "; ") // the advice is about flags, which users of kubectl cannot pass
@@ -90,7 +90,7 @@ func (t *tool) personalKubeconfig(ctx context.Context, flags kubeconfigFlags) (t
 	if flags.merge {
 		replaced = ""
 	}
-	profile, err := personalaccess.NewProfile(flags.certificate, loaded.paths, loaded.contextName, replaced)
+	profile, err := kubeconfigs.NewProfile(flags.certificate, loaded.paths, loaded.contextName, replaced)
 	if err != nil {
 		return nil, "", err
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/restoring"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -97,7 +97,7 @@ func (t *tool) restoreEtcd(ctx context.Context, flags recoverFlags, name string)
 		return err
 	}
 	key, p := client.ObjectKeyFromObject(cluster), newProgress(t.err, t.now)
-	record, err := restoring.Running(cluster, flags.request, flags.again)
+	record, err := recovery.Running(cluster, flags.request, flags.again)
 	if record != nil {
 		p.println("A restore of Cluster %s is already in progress; --again would replace it.", key)
 		err = t.showProposal(ctx, m, cluster, record.Proposal, true)
@@ -116,8 +116,8 @@ func (t *tool) restoreEtcd(ctx context.Context, flags recoverFlags, name string)
 	}
 	began := t.now()
 	if err := t.waitFor(ctx, m, clusterWait{
-		key: key, timeout: flags.wait, operation: "restore", targetState: "complete", kinds: clustertree.Kinds(), problems: restoring.Problems,
-		steps: func(tree clustertree.Tree) []diagnosis.Step { return restoring.Steps(tree, record.ID) },
+		key: key, timeout: flags.wait, operation: "restore", targetState: "complete", kinds: clustertree.Kinds(), problems: recovery.Problems,
+		steps: func(tree clustertree.Tree) []diagnosis.Step { return recovery.Steps(tree, record.ID) },
 	}, p); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 			return nil, err
 		}
 	}
-	request := restoring.NewRequest(m.client, cluster, flags.request)
+	request := recovery.NewRequest(m.client, cluster, flags.request)
 	defer request.Withdraw(ctx)
 	fmt.Fprintln(t.err, "Checking the machines of the control plane ...")
 	proposal, err := request.Propose(ctx)
@@ -143,8 +143,8 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 	if err != nil {
 		return nil, err
 	}
-	fileKey, err := restoring.FileKey(proposal, keys)
-	if err = errors.Join(restoring.CheckFence(proposal, flags.request.Fenced), err); err != nil || flags.dryRun {
+	fileKey, err := recovery.FileKey(proposal, keys)
+	if err = errors.Join(recovery.CheckFence(proposal, flags.request.Fenced), err); err != nil || flags.dryRun {
 		return nil, err
 	}
 	if !flags.yes {
@@ -161,15 +161,15 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 }
 
 func (t *tool) showProposal(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, proposal restore.Proposal, begun bool) error {
-	lines := append([]string{""}, restoring.Consequences(proposal, t.now())...)
+	lines := append([]string{""}, recovery.Consequences(proposal, t.now())...)
 	if proposal.Manual {
 		tree, err := m.readClusterTree(ctx, cluster)
 		if err != nil {
 			return err
 		}
-		lines = append(append(lines, ""), restoring.ManualSteps(tree, proposal, begun)...)
+		lines = append(append(lines, ""), recovery.ManualSteps(tree, proposal, begun)...)
 	}
-	err := writeTable(t.out, restoring.Rows(proposal))
+	err := writeTable(t.out, recovery.Rows(proposal))
 	for _, line := range lines {
 		fmt.Fprintln(t.out, terminal.EscapeLine(line))
 	}

@@ -11,13 +11,13 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/repairing"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 )
 
 func (t *tool) repairCommand() *cobra.Command {
 	const example = "  slipway repair machine demo-control-plane-x7k2p"
 	var flags targetFlags
-	var request repairing.Request
+	var request recovery.Repair
 	command := &cobra.Command{
 		Use: "machine NAME", Short: "Repair the services, manifests or etcd member of a machine, and keep the machine",
 		Long: `Inspect a container or a host, repair the broken part, and wait until the machine works. Its volumes stay.
@@ -40,7 +40,7 @@ machine that does not work gets a restart of containerd and the kubelet, which i
 	return commandGroup("repair", "Repair a part of a machine without replacing the machine", example, command)
 }
 
-func (t *tool) repairMachine(ctx context.Context, flags targetFlags, name string, request repairing.Request) error {
+func (t *tool) repairMachine(ctx context.Context, flags targetFlags, name string, request recovery.Repair) error {
 	m, err := t.connect(ctx, flags)
 	if err != nil {
 		return err

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/maintenance"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -117,7 +116,7 @@ func (t *tool) printRollout(ctx context.Context, m *managementCluster, key clien
 	if notStarted != "" && diagnosis.AllDone(steps) {
 		fmt.Fprintln(t.out, terminal.EscapeLine("Next: "+notStarted))
 	}
-	if text, _ := maintenance.Held(tree, status.Problems(tree), t.now()); text != "" {
+	if text, _ := rollout.HeldByWindow(tree, status.Problems(tree), t.now()); text != "" {
 		t.printNote("%s", text)
 	}
 	if problems := status.Problems(tree); len(problems) > 0 && problems[0].NeedsAction {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 )
 
 func (t *tool) snapshotCommand() *cobra.Command {
@@ -54,7 +54,7 @@ func (t *tool) createSnapshot(ctx context.Context, target targetFlags, name stri
 	if err != nil {
 		return err
 	}
-	if err := snapshotting.Request(ctx, m.client, cluster, t.now()); err != nil {
+	if err := recovery.RequestSnapshot(ctx, m.client, cluster, t.now()); err != nil {
 		return err
 	}
 	key := client.ObjectKeyFromObject(cluster)
@@ -62,7 +62,7 @@ func (t *tool) createSnapshot(ctx context.Context, target targetFlags, name stri
 	if limit == 0 {
 		return nil
 	}
-	saved, err := snapshotting.Await(ctx, m.client, key, limit)
+	saved, err := recovery.AwaitSnapshot(ctx, m.client, key, limit)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ type snapshotOwner struct {
 // openSnapshotStore also reads the key of the policy into policyKey, unless that is nil.
 func (t *tool) openSnapshotStore(ctx context.Context, flags snapshotStoreFlags, name string, policyKey *backup.Key) (*store.Store, snapshotOwner, error) {
 	if flags.place != "" {
-		opened, err := snapshotting.OpenStore(flags.place, os.Getenv)
+		opened, err := recovery.OpenStore(flags.place, os.Getenv)
 		return opened, snapshotOwner{key: client.ObjectKey{Namespace: flags.target.offlineNamespace(), Name: name}}, err
 	}
 	m, cluster, err := t.findCluster(ctx, flags.target, name, harmlessUse)
@@ -108,7 +108,7 @@ func (t *tool) openSnapshotStore(ctx context.Context, flags snapshotStoreFlags, 
 		fmt.Fprintln(t.err, "With --store, this command works without the Cluster and its management cluster.")
 		return nil, snapshotOwner{}, err
 	}
-	policy, err := snapshotting.Policy(ctx, m.client, cluster)
+	policy, err := recovery.Policy(ctx, m.client, cluster)
 	if err == nil && policyKey != nil {
 		*policyKey, err = store.PolicyKey(ctx, m.client, policy)
 	}
@@ -168,7 +168,7 @@ func (t *tool) verifySnapshots(ctx context.Context, flags snapshotVerifyFlags, n
 		return err
 	}
 	if flags.outputFile != "" {
-		if err = snapshotting.Export(ctx, from, cluster.key, flags.from, key, flags.outputFile); err == nil {
+		if err = recovery.Export(ctx, from, cluster.key, flags.from, key, flags.outputFile); err == nil {
 			fmt.Fprintf(t.out, "%s is intact. Wrote %s, which contains all Secrets of the cluster.\n", flags.from, flags.outputFile)
 		}
 		return err
@@ -177,5 +177,5 @@ func (t *tool) verifySnapshots(ctx context.Context, flags snapshotVerifyFlags, n
 	if key == nil {
 		result = "is intact; no key was tried"
 	}
-	return snapshotting.Verify(ctx, from, cluster.key, flags.from, key, func(name string) { fmt.Fprintf(t.out, "%s %s.\n", name, result) })
+	return recovery.Verify(ctx, from, cluster.key, flags.from, key, func(name string) { fmt.Fprintf(t.out, "%s %s.\n", name, result) })
 }

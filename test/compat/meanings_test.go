@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
-	"github.com/slipway-project/slipway/internal/operations/restoring"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 )
 
 // A meaning has the values that the program reads from a record, without empty ones. Its keys are recorded: if a type of the program
@@ -139,7 +139,7 @@ func restoreMeaning(_ *apistore.Store, object *unstructured.Unstructured) meanin
 	request, errRequest := restore.RequestOf(cluster)
 	m := meaning{}.add("", map[string]any{"error": cmp.Or(errRecord, errRequest), "holdsControllers": restore.InProgress(cluster)})
 	if r != nil {
-		followed, _ := restoring.Running(cluster, restore.Request{}, false)
+		followed, _ := recovery.Running(cluster, restore.Request{}, false)
 		m.add("", map[string]any{"id": r.ID, "requestedBy": r.Request, "step": r.Step, "since": r.Since, "followedByCommand": followed != nil})
 		m.addProposal("", r.Proposal)
 	}

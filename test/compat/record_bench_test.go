@@ -30,8 +30,7 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/restore"
-	"github.com/slipway-project/slipway/internal/operations/restoring"
-	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
@@ -99,7 +98,7 @@ func (p *photographer) saveSnapshots(b *bench) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: simulatedCluster.Namespace, Name: "hourly"},
 		Spec:       etcdv1.EtcdSnapshotPolicySpec{Recipients: []string{key.Recipient().String()}, Store: etcdv1.Store{Folder: "/mnt/snapshots"}},
 	}))
-	request := func() { must(p.T, snapshotting.Request(p.Context(), b.management, b.cluster(), b.now)) }
+	request := func() { must(p.T, recovery.RequestSnapshot(p.Context(), b.management, b.cluster(), b.now)) }
 	controlPlane := b.management.All(controlPlaneKind)[0]
 	setVersion := func(version string) { b.patch(controlPlane, `{"spec": {"version": %q}}`, version) }
 	version, _, _ := unstructured.NestedString(controlPlane.Object, "spec", "version")
@@ -187,10 +186,10 @@ func (p *photographer) restoreSnapshot(b *bench, manual bool) {
 }
 
 func (b *bench) beginRestore(request restore.Request) {
-	command := restoring.NewRequest(answering{b.management, b}, b.cluster(), request)
+	command := recovery.NewRequest(answering{b.management, b}, b.cluster(), request)
 	proposal, err := command.Propose(b.Context())
 	must(b.T, err)
-	fileKey, err := restoring.FileKey(proposal, readKey(b.T, filepath.Join(snapshotsFolder, *record+".key")))
+	fileKey, err := recovery.FileKey(proposal, readKey(b.T, filepath.Join(snapshotsFolder, *record+".key")))
 	must(b.T, err)
 	_, err = command.Approve(b.Context(), fileKey)
 	must(b.T, err)

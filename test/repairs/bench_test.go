@@ -33,7 +33,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
-	"github.com/slipway-project/slipway/internal/operations/repairing"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/nodeupdate"
 	"github.com/slipway-project/slipway/test/eventually"
@@ -176,7 +176,7 @@ func (b *bench) until(s *server, want string) {
 func (b *bench) command(s *server, rebuild bool, each time.Duration) string {
 	result := make(chan string, 1)
 	go func() {
-		result <- fmt.Sprint(repairing.Request{RebuildEtcd: rebuild, Timeout: eventually.Limit}.Run(b.t.Context(), b.store, keyOf(s.name), b.now(), func(string) {}))
+		result <- fmt.Sprint(recovery.Repair{RebuildEtcd: rebuild, Timeout: eventually.Limit}.Run(b.t.Context(), b.store, keyOf(s.name), b.now(), func(string) {}))
 	}()
 	for ; len(result) == 0; b.pass(each) {
 		b.round()

@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/heal"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
-	"github.com/slipway-project/slipway/internal/nodeagent/reinstall"
 	"github.com/slipway-project/slipway/internal/nodeagent/restore"
 	"github.com/slipway-project/slipway/internal/nodeagent/update"
 	"github.com/slipway-project/slipway/internal/nodeagent/volume"
@@ -75,7 +74,7 @@ func run(args []string) error {
 func runWithArgument(n *node.Node, command, argument string) error {
 	switch command {
 	case "reinstall":
-		reinstall.Addon(n, argument)
+		heal.ReinstallAddon(n, argument)
 	case "firewall":
 		firewall.Run(n, argument, os.Stdin)
 	case "relay":

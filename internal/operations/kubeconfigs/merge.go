@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kubeconfigs merges the kubeconfig of a workload cluster into the user's files.
+// Package kubeconfigs merges the kubeconfig of a workload cluster into the user's files, and requests and renews personal certificates.
 package kubeconfigs
 
 import (

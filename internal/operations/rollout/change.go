@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rollout restarts, pauses and resumes rollouts, and decides when they are complete.
+// Package rollout restarts, pauses and resumes rollouts, overrides their maintenance windows, and decides when they are complete.
 package rollout
 
 import (

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package personalaccess
+package kubeconfigs
 
 import (
 	"crypto/rand"
@@ -36,7 +36,7 @@ func TestWhileTheManagementClusterIsOff(t *testing.T) {
 		requests++
 		return nil, errors.New("off")
 	}}
-	p.keep(entry{Credential: Credential{Certificate: pair.Cert, Key: pair.Key}, Tried: start})
+	p.keep(cacheEntry{Credential: Credential{Certificate: pair.Cert, Key: pair.Key}, Tried: start})
 	for _, step := range []struct {
 		minute, requests, warnings int
 		works                      bool

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package snapshotting has the decisions of slipway snapshot create, list and verify.
-package snapshotting
+package recovery
 
 import (
 	"context"
@@ -28,8 +27,8 @@ func Policy(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluste
 	return policy, err
 }
 
-// Request asks the controllers for a snapshot.
-func Request(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time) error {
+// RequestSnapshot asks the controllers for a snapshot.
+func RequestSnapshot(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time) error {
 	if _, err := Policy(ctx, c, cluster); err != nil {
 		return err
 	}
@@ -56,8 +55,8 @@ func obstacle(cluster *clusterv1.Cluster) error {
 	return nil
 }
 
-// Await returns the snapshot for the latest request, which also serves the earlier requests that it has replaced.
-func Await(ctx context.Context, reader client.Reader, key client.ObjectKey, limit time.Duration) (saved snapshots.Attempt, err error) {
+// AwaitSnapshot returns the snapshot for the latest request, which also serves the earlier requests that it has replaced.
+func AwaitSnapshot(ctx context.Context, reader client.Reader, key client.ObjectKey, limit time.Duration) (saved snapshots.Attempt, err error) {
 	err = wait.PollUntilContextTimeout(ctx, 300*time.Millisecond, limit, true, func(ctx context.Context) (bool, error) {
 		cluster := &clusterv1.Cluster{}
 		if err := reader.Get(ctx, key, cluster); err != nil {

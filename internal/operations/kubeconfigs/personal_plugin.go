@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package personalaccess
+package kubeconfigs
 
 import (
 	"context"
@@ -49,7 +49,7 @@ type Plugin struct {
 func (p Plugin) Renew(ctx context.Context) (Credential, error) {
 	credential, err := p.obtain(ctx, patience)
 	if err == nil {
-		p.keep(entry{Credential: credential, Tried: p.Now()})
+		p.keep(cacheEntry{Credential: credential, Tried: p.Now()})
 	}
 	return credential, err
 }
@@ -82,7 +82,7 @@ func (p Plugin) Run(ctx context.Context) (*execv1.ExecCredential, error) {
 }
 
 // refresh also records a failure, so that not every command waits for a management cluster that is off.
-func (p Plugin) refresh(ctx context.Context, cached *entry, valid bool) error {
+func (p Plugin) refresh(ctx context.Context, cached *cacheEntry, valid bool) error {
 	limit := patience
 	if valid {
 		limit = shortPatience
@@ -91,14 +91,14 @@ func (p Plugin) refresh(ctx context.Context, cached *entry, valid bool) error {
 	if err != nil {
 		cached.Problem = err.Error()
 	} else {
-		*cached = entry{Credential: credential}
+		*cached = cacheEntry{Credential: credential}
 	}
 	cached.Tried = p.Now()
 	p.keep(*cached)
 	return err
 }
 
-func (p Plugin) keep(cached entry) {
+func (p Plugin) keep(cached cacheEntry) {
 	if err := p.store(cached); err != nil {
 		p.Warn("each command needs a new certificate, because the cache cannot be written: %s", err)
 	}

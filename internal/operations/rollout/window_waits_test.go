@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package maintenance
+package rollout
 
 import (
 	"strings"
@@ -10,7 +10,7 @@ import (
 
 func TestWaitAdvice(t *testing.T) {
 	now := time.Now()
-	if got := WaitAdvice(now.Add(5*24*time.Hour), now); !strings.Contains(got, "--wait=123h") || WaitAdvice(time.Time{}, now) != "" {
+	if got := WindowAdvice(now.Add(5*24*time.Hour), now); !strings.Contains(got, "--wait=123h") || WindowAdvice(time.Time{}, now) != "" {
 		t.Error(got)
 	}
 }

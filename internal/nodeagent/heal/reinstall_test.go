@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package reinstall
+package heal
 
 import (
 	"context"
@@ -52,13 +52,13 @@ func TestAddonKeepsItsConfiguration(t *testing.T) {
 		"users: [{user: {client-certificate: /crt, client-key: /key}}]")
 	for before, want := range map[string]string{own: own, "": "default"} {
 		c.config.Store(before)
-		if Addon(n, "coredns"); !n.OK() || c.config.Load() != want {
+		if ReinstallAddon(n, "coredns"); !n.OK() || c.config.Load() != want {
 			t.Fatalf("the ConfigMap is %q, want %q: %v", c.config.Load(), want, n.Err)
 		}
 	}
 	c.config.Store(own)
 	c.output = "[upgrade/addon] Skipping the addon/coredns phase."
-	if Addon(n, "coredns"); n.OK() {
+	if ReinstallAddon(n, "coredns"); n.OK() {
 		t.Error("a skipped phase counts as a success")
 	}
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package maintenance overrides the maintenance windows of a cluster, and explains their effect on commands.
-package maintenance
+package rollout
 
 import (
 	"cmp"
@@ -21,16 +20,16 @@ import (
 // MaxOverride keeps a forgotten override from replacing the policy.
 const MaxOverride = 7 * 24 * time.Hour
 
-// CheckDuration validates the length of an override.
-func CheckDuration(length time.Duration) error {
+// CheckOverride validates the length of an override.
+func CheckOverride(length time.Duration) error {
 	if length < time.Minute || length > MaxOverride {
 		return operations.UsageErrorf("--for needs a time from 1m to %.0fh, such as --for 2h; to end an override, use --end", MaxOverride.Hours())
 	}
 	return nil
 }
 
-// Override allows planned work for some time, or ends the override if that is 0. It returns a sentence about the result.
-func Override(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time, length time.Duration) (string, error) {
+// OverrideWindows allows planned work for some time, or ends the override if that is 0. It returns a sentence about the result.
+func OverrideWindows(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time, length time.Duration) (string, error) {
 	key, changed := client.ObjectKeyFromObject(cluster), cluster.DeepCopy()
 	gate, err := readGate(ctx, c, cluster, now)
 	if err == nil && len(gate.Policies) == 0 && length > 0 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package personalaccess
+package kubeconfigs
 
 import (
 	"crypto/sha256"
@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-project/slipway/internal/system/files"
 )
 
-// entry is the file of one Profile.
-type entry struct {
+// cacheEntry is the file of one Profile.
+type cacheEntry struct {
 	Credential
 	// Tried is the time of the last request, and Problem its error.
 	Tried   time.Time `json:"tried"`
@@ -29,18 +29,18 @@ func (p Profile) cachePath() (string, error) {
 	return filepath.Join(folder, "slipway-credentials", fmt.Sprintf("%x.json", name[:16])), err
 }
 
-// load returns an empty entry for a missing or damaged file, which the next request replaces.
-func (p Profile) load() (cached entry) {
+// load returns an empty cacheEntry for a missing or damaged file, which the next request replaces.
+func (p Profile) load() (cached cacheEntry) {
 	if path, err := p.cachePath(); err == nil {
 		if text, err := os.ReadFile(path); err == nil && json.Unmarshal(text, &cached) == nil {
 			return cached
 		}
 	}
-	return entry{}
+	return cacheEntry{}
 }
 
 // store needs no lock: each of several processes writes a whole and valid file.
-func (p Profile) store(cached entry) error {
+func (p Profile) store(cached cacheEntry) error {
 	path, err := p.cachePath()
 	if err != nil {
 		return err

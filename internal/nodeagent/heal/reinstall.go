@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package reinstall makes kubeadm write one of its add-ons again, from the configuration in the cluster.
-package reinstall
+package heal
 
 import (
 	"encoding/json"
@@ -13,8 +12,8 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 )
 
-// Addon writes coredns or kube-proxy, and keeps the add-on's ConfigMap. kubeadm would reset a Corefile that only has other upstream servers.
-func Addon(n *node.Node, name string) {
+// ReinstallAddon writes coredns or kube-proxy, and keeps the add-on's ConfigMap. kubeadm would reset a Corefile that only has other upstream servers.
+func ReinstallAddon(n *node.Node, name string) {
 	var api kubeapi.Client
 	var config struct {
 		Data map[string]string `json:"data"`

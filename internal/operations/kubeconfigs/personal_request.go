@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package personalaccess is the user's side of personal kubeconfigs: the request for a certificate, the kubeconfig, and its exec plug-in.
-package personalaccess
+package kubeconfigs
 
 import (
 	"context"
@@ -47,8 +46,8 @@ func (c Credential) Leaf() *x509.Certificate {
 	return pair.Leaf
 }
 
-// Check finds the mistakes in flags.
-func Check(request personal.Request) error {
+// CheckPersonal finds the mistakes in flags.
+func CheckPersonal(request personal.Request) error {
 	if request.Role.Candidates() == nil {
 		return operations.UsageErrorf("--role must be viewer or admin, not %q", request.Role)
 	}

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package repairing is the user's side of the repair of a machine's parts: its request and its progress.
-package repairing
+package recovery
 
 import (
 	"cmp"
@@ -24,14 +23,14 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
-// Request is the input of slipway repair machine.
-type Request struct {
+// Repair is the input of slipway repair machine.
+type Repair struct {
 	RebuildEtcd bool
 	Timeout     time.Duration
 }
 
 // Run returns the result when the Machine works. It follows a repair that has already begun.
-func (r Request) Run(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, report func(string)) (string, error) {
+func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, report func(string)) (string, error) {
 	if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.submit(ctx, c, key, now) }); err != nil {
 		return "", fmt.Errorf("cannot repair Machine %s: %w", key.Name, err)
 	}
@@ -68,7 +67,7 @@ func (r Request) Run(ctx context.Context, c client.Client, key client.ObjectKey,
 	return fmt.Sprintf("Machine %s works, and needs no repair.", key.Name), nil
 }
 
-func (r Request) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time) error {
+func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time) error {
 	machine, cluster := &clusterv1.Machine{}, &clusterv1.Cluster{}
 	if err := c.Get(ctx, key, machine); err != nil {
 		return err

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package restoring is the user's side of a restore of etcd: the request, its approval, and the texts that explain it.
-package restoring
+package recovery
 
 import (
 	"context"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package maintenance
+package rollout
 
 import (
 	"cmp"
@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
-// Notice is for a command that starts planned work. It is empty if the window is open or unknown.
-func Notice(ctx context.Context, c client.Reader, key client.ObjectKey, now time.Time) string {
+// WindowNotice is for a command that starts planned work. It is empty if the window is open or unknown.
+func WindowNotice(ctx context.Context, c client.Reader, key client.ObjectKey, now time.Time) string {
 	cluster := &clusterv1.Cluster{}
 	if c.Get(ctx, key, cluster) != nil {
 		return ""
@@ -33,9 +33,9 @@ func sentence(cluster *clusterv1.Cluster, cause string) string {
 	return fmt.Sprintf("planned work on Cluster %s/%s waits: %s. To start it now: %s", cluster.Namespace, cluster.Name, cause, windows.OverrideCommand(cluster))
 }
 
-// Held explains that a window holds the work with these problems; empty if none does. late is true if the window stays closed until the
+// HeldByWindow explains that a window holds the work with these problems; empty if none does. late is true if the window stays closed until the
 // deadline. That is unknown without the right to list policies.
-func Held(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Time) (text string, late bool) {
+func HeldByWindow(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Time) (text string, late bool) {
 	at, gate := slices.IndexFunc(problems, diagnosis.Problem.IsHeld), tree.Window
 	if at < 0 {
 		return "", false
@@ -43,8 +43,8 @@ func Held(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Tim
 	return sentence(tree.Cluster, cmp.Or(gate.Message, diagnosis.CauseText(problems[at]))), gate.Closed && (gate.Opens.IsZero() || gate.Opens.After(deadline))
 }
 
-// WaitAdvice names a limit that lasts until the next window and covers the work in it; empty if none opens.
-func WaitAdvice(opens, now time.Time) string {
+// WindowAdvice names a limit that lasts until the next window and covers the work in it; empty if none opens.
+func WindowAdvice(opens, now time.Time) string {
 	if opens.IsZero() {
 		return ""
 	}
