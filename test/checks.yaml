@@ -58,8 +58,8 @@ shards:
   e2e: [TestCloudInit, TestDevKinds, TestKindNodeImage, TestClusterctl, TestClusterctlMove, TestOtherManagementCluster]
   steps:
   - name: images and registries
-    run: hack/prerequisites tests && SLIPWAY_TEST_NODE=1 make test PACKAGES=./internal/operations/delivering
-    tests: [internal/operations/delivering TestContainerd]
+    run: hack/prerequisites tests && SLIPWAY_TEST_NODE=1 make test PACKAGES=./internal/operations/clusters/delivering
+    tests: [internal/operations/clusters/delivering TestContainerd]
 - name: hosts
   prepare: make images from-images
   e2e: [TestHostsLife, TestHostsInPlace]

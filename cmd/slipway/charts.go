@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
 	"github.com/slipway-project/slipway/internal/controllers/helmreleaseproxy"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 // chartControllers are not among the core controllers, because simulations have no Helm.

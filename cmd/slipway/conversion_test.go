@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/webhook"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/servers"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinedelivery"
 	"github.com/slipway-project/slipway/internal/controllers/machinetasks"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	dockerops "github.com/slipway-project/slipway/internal/providers/docker/operations"

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/extensionconfig"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // partExtensions is switched off by disableMissingExtensions only. Without an ExtensionConfig, it costs one watch.

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	machineadmission "github.com/slipway-project/slipway/internal/model/machines/admission"
-	"github.com/slipway-project/slipway/internal/model/protection"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/topology/admission"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )

@@ -26,8 +26,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/personal"
-	"github.com/slipway-project/slipway/internal/operations/kubeconfigs"
+	"github.com/slipway-project/slipway/internal/model/credentials/personal"
+	"github.com/slipway-project/slipway/internal/operations/access/kubeconfigs"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 

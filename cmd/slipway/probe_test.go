@@ -11,8 +11,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/move"
-	"github.com/slipway-project/slipway/internal/operations/moveprobe"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
+	"github.com/slipway-project/slipway/internal/operations/management/moveprobe"
 )
 
 // testMoveProbe asks the controllers about the cluster of examples/memory.yaml, and about one that they cannot reach.

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/management/webhook"
-	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
 )
 
 // servesDevKinds reports whether a built-in provider is on. Both serve the kinds that begin with Dev.

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/volumepolicy"
 	"github.com/slipway-project/slipway/internal/controllers/volumetask"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/nodeupdate"
 	"github.com/slipway-project/slipway/internal/volumedata"

@@ -11,7 +11,7 @@ import (
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/gates"
-	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // partMaintenance is switched off by disableMissingMaintenance only.

@@ -12,7 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
-	"github.com/slipway-project/slipway/internal/model/personal"
+	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 )
 
 // writePolicyObjects limits the writes of the controllers outside their own API groups. RBAC cannot restrict the types of Secrets or

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 // qualified matches a name below slipway.dev, or a prefix with a subdomain, also inside a message. It does not match URLs.
@@ -54,7 +54,7 @@ func (s *source) writeKeys(p *page, table []keys.Key, names []constant) (err err
 	comments := map[string]string{}
 	for _, c := range names {
 		if !slices.ContainsFunc(table, func(key keys.Key) bool { return key.Name == c.value }) {
-			err = errors.Join(err, fmt.Errorf("%s needs a row in internal/model/keys/table.go", c.value))
+			err = errors.Join(err, fmt.Errorf("%s needs a row in internal/model/objects/keys/table.go", c.value))
 		}
 		if text := s.withValues(strings.TrimPrefix(prose(c.comment), c.identifier)); len(text) > len(comments[c.value]) {
 			comments[c.value] = text
@@ -66,7 +66,7 @@ func (s *source) writeKeys(p *page, table []keys.Key, names []constant) (err err
 			p.table("Name and meaning", "Object", "Value")
 		}
 		if comments[key.Name] == "" {
-			err = errors.Join(err, fmt.Errorf("no code describes %s of internal/model/keys/table.go", key.Name))
+			err = errors.Join(err, fmt.Errorf("no code describes %s of internal/model/objects/keys/table.go", key.Name))
 		}
 		p.row(code(key.Name)+comments[key.Name], key.On, key.Type.Text)
 	}

@@ -14,7 +14,7 @@ var (
 	// reporting matches the folders whose reasons reach objects.
 	reporting = regexp.MustCompile(`^internal/(controllers|engine|model|providers)\b`)
 	// foreign matches the folders among them with the reasons of v1beta1 and of Kubernetes.
-	foreign = regexp.MustCompile(`/(model/conversion|memory/clusters)$`)
+	foreign = regexp.MustCompile(`/(model/objects/conversion|memory/clusters)$`)
 )
 
 // findReasons returns the reasons by folder. Most have no constant, so it takes the CamelCase literals that are given to a

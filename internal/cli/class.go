@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/builtin"
-	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 )
 
 // classFlags select a ClusterClass and the values of its variables.

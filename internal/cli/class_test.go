@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/classadoption"
+	"github.com/slipway-project/slipway/internal/operations/clusters/classadoption"
 )
 
 func classWithWorkers(deployments, pools []string) *clusterv1.ClusterClass {

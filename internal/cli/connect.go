@@ -41,7 +41,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/gitops"
+	"github.com/slipway-project/slipway/internal/operations/changes/gitops"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/proxies"

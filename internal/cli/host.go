@@ -13,9 +13,9 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/inventory"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 

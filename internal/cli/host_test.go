@@ -16,10 +16,10 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/outline"
-	"github.com/slipway-project/slipway/internal/operations/remedy"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/outline"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 )
 
 // addHost writes a Host as the controllers would report it. Nothing connects to it.

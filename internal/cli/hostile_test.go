@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/remedy"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 	"github.com/slipway-project/slipway/test/eventually"
 )

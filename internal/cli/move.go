@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/move"
-	"github.com/slipway-project/slipway/internal/operations/moveprobe"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
+	"github.com/slipway-project/slipway/internal/operations/management/moveprobe"
 )
 
 // moveRequestTimeout ends a request that gets no answer, because clusters are paused meanwhile.

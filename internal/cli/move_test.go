@@ -18,7 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/backup"
-	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
 )
 
 // newMoveFile writes the file of a move with one Cluster, and its key.

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/webhook"
-	"github.com/slipway-project/slipway/internal/model/nodeimages"
-	"github.com/slipway-project/slipway/internal/operations/findings"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
+	"github.com/slipway-project/slipway/internal/operations/inspection/findings"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/model/podadmission"
 )
 
 // ErrNotConnected reports that a workload cluster is currently unreachable.

@@ -12,12 +12,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/deletion"
-	"github.com/slipway-project/slipway/internal/operations/fleet"
-	"github.com/slipway-project/slipway/internal/operations/gitops"
-	"github.com/slipway-project/slipway/internal/operations/machinelogs"
-	"github.com/slipway-project/slipway/internal/operations/rollout"
+	"github.com/slipway-project/slipway/internal/operations/changes/gitops"
+	"github.com/slipway-project/slipway/internal/operations/clusters/deletion"
+	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/fleet"
+	"github.com/slipway-project/slipway/internal/operations/inspection/machinelogs"
 )
 
 type documentRequest struct {

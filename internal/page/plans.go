@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/operations/changes"
-	"github.com/slipway-project/slipway/internal/operations/gitops"
+	"github.com/slipway-project/slipway/internal/operations/changes/gitops"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

@@ -18,10 +18,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
-	"github.com/slipway-project/slipway/internal/operations/fleet"
+	"github.com/slipway-project/slipway/internal/operations/inspection/fleet"
 )
 
 // assets is the result of make page.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/operations/fleet"
+	"github.com/slipway-project/slipway/internal/operations/inspection/fleet"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

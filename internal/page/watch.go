@@ -10,7 +10,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/operations/fleet"
+	"github.com/slipway-project/slipway/internal/operations/inspection/fleet"
 )
 
 // Update is one line of a watch. The first has all items of the view, and later ones the changed items, with null for removed ones.

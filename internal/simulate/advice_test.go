@@ -11,9 +11,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/localvolumes"
-	"github.com/slipway-project/slipway/internal/operations/remedy"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
 )
 
 // follow runs a command of slipway why that changes something.

@@ -5,7 +5,7 @@ package simulate
 import (
 	"testing"
 
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 func TestUpgradeRemovesNoHook(t *testing.T) {

@@ -21,13 +21,13 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
-	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/helm"
-	"github.com/slipway-project/slipway/internal/model/losses"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/records"
-	"github.com/slipway-project/slipway/internal/model/waves"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 )
 
 // ChartTools forecast Helm charts. Without them a forecast leaves charts out.

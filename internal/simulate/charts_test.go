@@ -16,7 +16,7 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 // fakeHelm has version 1.0.0 deployed. A version that is the reason of an error fails with it.

@@ -22,12 +22,12 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
-	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/settings"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
-	"github.com/slipway-project/slipway/internal/model/windows"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // Source is the management cluster to copy.

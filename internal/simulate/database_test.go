@@ -16,16 +16,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/addons/workerless"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/repair"
-	"github.com/slipway-project/slipway/internal/model/workerless"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/localvolumes"
-	"github.com/slipway-project/slipway/internal/operations/rebooting"
-	"github.com/slipway-project/slipway/internal/operations/remedy"
+	"github.com/slipway-project/slipway/internal/model/machines/repair"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
 )
 
 // withDatabase returns three hosts. The first has a Pod with a local volume, whose budget allows no disruption.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 )
 
 const (

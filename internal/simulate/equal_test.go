@@ -21,9 +21,9 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machine"
 	"github.com/slipway-project/slipway/internal/controllers/machinehealthcheck"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 type forecaster func(context.Context, ForecastOptions) (Forecast, error)

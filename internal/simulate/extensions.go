@@ -9,7 +9,7 @@ import (
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // useExtensions lets the controllers ask the extensions of the source. It uses the stored ExtensionConfigs: a plan sends nothing to an

@@ -18,14 +18,14 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/controllers/hostreboot"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/inventory"
-	"github.com/slipway-project/slipway/internal/operations/rebooting"
-	"github.com/slipway-project/slipway/internal/operations/remedy"
+	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
+	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 )
 
 // careBench is a cluster whose hosts really stop for a reboot. Its operator checks each disruption.

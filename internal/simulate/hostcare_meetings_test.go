@@ -12,13 +12,13 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/authorities"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/records"
-	"github.com/slipway-project/slipway/internal/model/repair"
-	"github.com/slipway-project/slipway/internal/model/restore"
-	"github.com/slipway-project/slipway/internal/operations/rebooting"
+	"github.com/slipway-project/slipway/internal/model/machines/repair"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
 )
 
 // The member of the failed Machine still votes.

@@ -11,10 +11,10 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/rebooting"
+	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
 
 func TestRebootsSurviveMovesAndLostStatuses(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
 // identityPatch makes the workers depend on the UID and the annotations of their Cluster.

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/maintenancepolicy"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/nodeimages"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 )
 
 // missingImages lacks the images with this prefix.

@@ -11,12 +11,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/remedy"
-	"github.com/slipway-project/slipway/internal/operations/upgrade"
+	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 )
 
 // editFirstGroup sets a field of the group a, and returns the actions on machines that follow.

@@ -21,9 +21,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/hardening"
-	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 )
 
 func askingForDefaults(spec string) string {

@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/clustersettings"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/builtin"
-	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 func TestSettingsPrecedeTheFirstMachine(t *testing.T) {

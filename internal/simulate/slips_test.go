@@ -26,8 +26,8 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
 	"github.com/slipway-project/slipway/internal/controllers/helmreleaseproxy"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )

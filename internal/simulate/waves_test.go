@@ -16,8 +16,8 @@ import (
 
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // clustersWithImage returns the clusters whose control plane has an image of the given repository.

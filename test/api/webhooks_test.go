@@ -19,9 +19,9 @@ import (
 
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/management/webhook"
-	"github.com/slipway-project/slipway/internal/model/conversion"
 	"github.com/slipway-project/slipway/internal/model/machines/admission"
-	"github.com/slipway-project/slipway/internal/model/protection"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 

@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/manifest"
-	"github.com/slipway-project/slipway/internal/model/waves"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

@@ -12,7 +12,7 @@ import (
 	crclient "sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/reset"
+	"github.com/slipway-project/slipway/internal/operations/management/reset"
 )
 
 // cleanUp removes the management cluster with the clusters of a failed run. Its hosts are containers, which their mode removes.

@@ -22,7 +22,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine/statemetrics"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
-	"github.com/slipway-project/slipway/internal/operations/findings"
+	"github.com/slipway-project/slipway/internal/operations/inspection/findings"
 )
 
 // nameFacts returns the names that users find in objects and around the program, and use in

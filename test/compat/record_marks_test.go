@@ -17,7 +17,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
-	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
 )
 
 // recordMarks moves the cluster on Hosts to another management cluster. Paused by its user, it then moves to a file, and from there back.

@@ -24,10 +24,10 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
-	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
 
 // The APIs of a moment with a record.

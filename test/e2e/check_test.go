@@ -18,7 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/operations/clustercheck"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustercheck"
 )
 
 // check runs slipway check cluster, and verifies that it leaves no namespace, volume or data.

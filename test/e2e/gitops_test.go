@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/model/registries"
+	"github.com/slipway-project/slipway/internal/model/addons/registries"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"

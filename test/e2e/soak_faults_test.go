@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 

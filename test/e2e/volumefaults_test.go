@@ -16,7 +16,7 @@ import (
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/test/s3server"
 	"github.com/slipway-project/slipway/test/testhosts"
 )

@@ -12,7 +12,7 @@ import (
 
 	dockerclient "github.com/moby/moby/client"
 
-	"github.com/slipway-project/slipway/internal/operations/clustercheck"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustercheck"
 	"github.com/slipway-project/slipway/test/debianimage"
 	"github.com/slipway-project/slipway/test/testhosts"
 )

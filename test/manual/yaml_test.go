@@ -28,7 +28,7 @@ import (
 
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore/rules"
-	"github.com/slipway-project/slipway/internal/model/registries"
+	"github.com/slipway-project/slipway/internal/model/addons/registries"
 )
 
 var partComment = regexp.MustCompile(`^# Part of an? (\w+)(?:: ([\w.\[\]]+))?`)

@@ -43,21 +43,21 @@ var imports = map[string][]string{
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
 		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "nodeimage/bundles", "charts/...", "volumedata",
 	},
-	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files", "model/keys"},
+	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files", "model/objects/keys"},
 	"test": {"..."},
 }
 
 // leaves are packages of providers without dependencies on the engine and API objects.
 var leaves = map[string][]string{
 	"providers/docker/containers": {"system/...", "model/templates", "providers/docker/policy"},
-	"providers/cloudconfig":       {"system/shell", "model/ignition"},
+	"providers/cloudconfig":       {"system/shell", "model/bootstrap/ignition"},
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
 	"providers/docker/initkeys":   {"system/shell", "providers/cloudconfig"},
 	"providers/docker/operations": {
 		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy", "providers/docker/initkeys",
 	},
-	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "model/personal", "providers/cloudconfig"},
+	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "model/credentials/personal", "providers/cloudconfig"},
 }
 
 type listed struct {
@@ -176,7 +176,7 @@ func decidingFiles(t *testing.T) []string {
 // TestPlansUseFirstCreationTime keeps ages the same after a move, which creates all objects again.
 func TestPlansUseFirstCreationTime(t *testing.T) {
 	// The time to report a condition starts again for a copy. Extensions get the stored metadata, which they may write back.
-	allowed := []string{"internal/model/lifecycle/origin.go", "internal/model/conditions/conditions.go", "internal/model/hooks/objects.go"}
+	allowed := []string{"internal/model/objects/lifecycle/origin.go", "internal/model/objects/conditions/conditions.go", "internal/model/topology/hooks/objects.go"}
 	for _, path := range decidingFiles(t) {
 		if strings.Contains(read(t, path), "CreationTimestamp") && !slices.Contains(allowed, path) {
 			t.Errorf("%s reads CreationTimestamp; use lifecycle.Created", path)

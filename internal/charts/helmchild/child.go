@@ -24,7 +24,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/charts/runner"
 	"github.com/slipway-project/slipway/internal/charts/sources"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 // RunIfChild does not return in a process that package runner has started.

@@ -21,8 +21,8 @@ import (
 	"k8s.io/cli-runtime/pkg/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/model/helm"
-	"github.com/slipway-project/slipway/internal/model/losses"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
 )
 
 const releaseNameAnnotation, releaseNamespaceAnnotation = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"

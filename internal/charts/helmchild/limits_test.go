@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/charts/runner"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/test/testcharts"
 )
 

@@ -16,7 +16,7 @@ import (
 	"helm.sh/helm/v4/pkg/storage/driver"
 
 	"github.com/slipway-project/slipway/internal/charts/runner"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 func (o *operation) render() (result helm.Rendered, err error) {

@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/testcharts"
 )

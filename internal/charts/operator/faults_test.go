@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 func TestKillLeavesNoReleasePending(t *testing.T) {

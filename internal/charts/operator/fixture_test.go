@@ -30,9 +30,9 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/helmreleaseproxy"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
-	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/waves"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 )
 
 func TestMistypedKeepReleaseKeeps(t *testing.T) {

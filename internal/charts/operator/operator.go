@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/engine/jobs"
-	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

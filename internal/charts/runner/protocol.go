@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/charts/sources"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 // ChildArgument is the only argument of a child. Its input is a Job as a line of JSON, then the payload, and stays open for

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/charts/sources"
 	"github.com/slipway-project/slipway/internal/engine/jobs"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 // Runner is safe for concurrent use. Its cache and its limits are meant for a whole process.

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"github.com/slipway-project/slipway/internal/engine/workload"
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 // MarkAnnotation is on the Secrets of Helm releases that Slipway has written last, and identifies the inputs of the revision.

@@ -15,7 +15,7 @@ import (
 	"github.com/Masterminds/semver/v3"
 	yamlv3 "go.yaml.in/yaml/v3"
 
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 const (

@@ -23,7 +23,7 @@ import (
 	"oras.land/oras-go/v2/registry/remote/auth"
 	"oras.land/oras-go/v2/registry/remote/credentials"
 
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 

@@ -20,7 +20,7 @@ import (
 
 	"github.com/Masterminds/semver/v3"
 
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/test/testcharts"
 )
 

@@ -13,7 +13,7 @@ import (
 	"oras.land/oras-go/v2/errdef"
 	"oras.land/oras-go/v2/registry/remote/errcode"
 
-	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 )
 
 var errNoChart = notFound("the repository has no chart of this name")

@@ -18,10 +18,10 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/engine/rotation"
-	"github.com/slipway-project/slipway/internal/model/authorities"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/windows"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
 
 // Snapshot is the input of Plan. Most fields are read only in the part of a step that needs them.

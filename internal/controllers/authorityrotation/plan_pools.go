@@ -11,10 +11,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/authorities"
-	"github.com/slipway-project/slipway/internal/model/losses"
+	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 

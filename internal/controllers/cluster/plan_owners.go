@@ -3,8 +3,8 @@
 package cluster
 
 import (
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/owners"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

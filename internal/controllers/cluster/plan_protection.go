@@ -4,10 +4,10 @@ package cluster
 
 import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/protection"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 )
 
 // copyProtection makes the deletion protection of the infrastructure cluster and the control plane follow the Cluster's. It

@@ -18,7 +18,7 @@ import (
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 func (v survey) inspectNetwork(ctx context.Context, found *Found) error {

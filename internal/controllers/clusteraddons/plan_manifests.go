@@ -17,7 +17,7 @@ import (
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 )
 
 const (

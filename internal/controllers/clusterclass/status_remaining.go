@@ -4,7 +4,7 @@ package clusterclass
 
 import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/reconciling"
+	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
 )
 
 // remaining lasts only until the Clusters report a change themselves. Flux applies nothing else while a class is in progress: neither

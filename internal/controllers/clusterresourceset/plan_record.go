@@ -15,7 +15,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/owners"
+	"github.com/slipway-project/slipway/internal/model/objects/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
 // bindingState is a BindingSnapshot with the state of each resource.

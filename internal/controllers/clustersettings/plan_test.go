@@ -17,11 +17,11 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/addons/delivery"
+	"github.com/slipway-project/slipway/internal/model/addons/registries"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/registries"
-	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // fleet has three running Clusters with metrics. The simulator's tests run both controllers with the others.

@@ -4,8 +4,8 @@ package clustertopology
 
 import (
 	"github.com/slipway-project/slipway/internal/engine/extensions"
-	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // External are the answers of the extensions that a class names.

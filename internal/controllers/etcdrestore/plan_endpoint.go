@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/hosts"
-	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // endpointLimits covers a cluster whose endpoint is the address of a Host. A new Machine gets that Host only after the old one is gone,

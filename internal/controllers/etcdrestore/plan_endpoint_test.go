@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 )
 
 func TestRestoreAtTheEndpointOfAHost(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // isHalfUpdated reports whether an updater may have begun to change a machine, and has not succeeded.

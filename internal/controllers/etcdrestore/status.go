@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // Status is the part of a Cluster's status that this controller reports: the condition RestoringEtcd or EtcdQuorumLost, or none.

@@ -17,9 +17,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
-	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

@@ -4,7 +4,7 @@ package hostreboot
 
 import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )

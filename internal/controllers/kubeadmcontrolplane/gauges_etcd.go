@@ -4,7 +4,7 @@ package kubeadmcontrolplane
 
 import (
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
 )
 
 // observeAddonImages returns the workers whose provider has yet to deliver the add-on images of spec.version.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
-	"github.com/slipway-project/slipway/internal/model/hooks"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 func observeAnswers(ctx context.Context, reader engine.Reader, s *Snapshot) {

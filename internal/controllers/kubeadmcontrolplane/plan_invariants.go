@@ -12,7 +12,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

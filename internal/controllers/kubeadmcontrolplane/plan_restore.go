@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/precedence"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 )
 
 // namesBeforeRestore must not be used again. A restore removes the hooks itself, so these Machines may be gone before their ordinal is recorded.

@@ -5,8 +5,8 @@ package kubeadmcontrolplane
 import (
 	"slices"
 
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // upgradeRestoredData follows the restore of a snapshot from before an upgrade. It does not wait for healthy Machines, because the data may

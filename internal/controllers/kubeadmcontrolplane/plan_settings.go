@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
-	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

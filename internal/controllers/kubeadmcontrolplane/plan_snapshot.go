@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/precedence"
-	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 )
 
 // waitForSnapshot delays a minor upgrade, which cannot be undone, until controller etcdsnapshot has saved the data for it. A failed

@@ -5,7 +5,7 @@ package kubeadmcontrolplane
 import (
 	"slices"
 
-	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 )
 
 // running returns the operations of the Cluster and of the control plane, except those on etcd's files.

@@ -11,7 +11,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/kubeletserving"
+	"github.com/slipway-project/slipway/internal/model/credentials/kubeletserving"
 )
 
 // Controller returns the controller that approves serving certificates of kubelets.

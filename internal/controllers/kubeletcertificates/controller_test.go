@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/kubeletserving"
+	"github.com/slipway-project/slipway/internal/model/credentials/kubeletserving"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/servers"
 )

@@ -11,10 +11,10 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
 )
 
 // planDeletion runs the steps of the deletion in order; the first incomplete step decides.

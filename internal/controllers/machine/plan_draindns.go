@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
 // dnsStartLimit is how long the last serving Pod of DNS waits for a new one. A budget would wait without end on the only Node.

@@ -11,9 +11,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/model/keys"
-	"github.com/slipway-project/slipway/internal/model/registries"
+	"github.com/slipway-project/slipway/internal/model/addons/delivery"
+	"github.com/slipway-project/slipway/internal/model/addons/registries"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 type observer struct{ infrastructure []string }

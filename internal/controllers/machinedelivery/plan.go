@@ -7,14 +7,14 @@ import (
 	"time"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/keys"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/addons/delivery"
+	"github.com/slipway-project/slipway/internal/model/addons/registries"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/records"
-	"github.com/slipway-project/slipway/internal/model/registries"
-	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // recheckInterval applies to the Secret, which is not watched, and to failures: servers ban clients whose logins fail more often.

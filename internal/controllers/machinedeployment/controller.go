@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/reconciling"
+	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
 )
 
 // Controller returns the MachineDeployment controller.

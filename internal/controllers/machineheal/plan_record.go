@@ -5,11 +5,11 @@ package machineheal
 import (
 	"cmp"
 
-	"github.com/slipway-project/slipway/internal/model/healing"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/precedence"
-	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 )
 
 func write(m Machine, record healing.Record) []plan.Action {

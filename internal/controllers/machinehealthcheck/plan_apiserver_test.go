@@ -11,8 +11,8 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/healing"
-	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 )
 
 func TestTimeOfAFailedAPIServerBeginsAgain(t *testing.T) {

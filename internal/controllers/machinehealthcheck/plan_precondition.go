@@ -12,7 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 )
 
 // precondition is a state of the cluster that is required to check Machines.

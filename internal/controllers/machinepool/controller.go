@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/reconciling"
+	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
 )
 
 // Roles of provider kinds for a MachinePool.

@@ -12,16 +12,16 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/losses"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/owners"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/precedence"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/volumes"
-	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 const (

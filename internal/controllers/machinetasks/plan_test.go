@@ -9,7 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/nodetasks"
+	"github.com/slipway-project/slipway/internal/model/machines/nodetasks"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 // Nodes reads the machines of built-in providers.

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // Controller returns the controller. It polls the workload cluster while a task runs.

@@ -9,13 +9,13 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/precedence"
-	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 	"github.com/slipway-project/slipway/internal/model/volumes"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // maxRefusals ends a task whose writes are refused, as by a webhook, while that still costs nothing.

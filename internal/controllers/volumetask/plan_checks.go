@@ -15,11 +15,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // preparedFor is how long the sizes, or the cause of a refusal, count as current.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 func clientOf(reader engine.Reader) (engine.Extensions, engine.Caller) {

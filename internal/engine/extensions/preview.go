@@ -18,7 +18,7 @@ import (
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // Preview is the client of plans that change nothing. It waits for answers, asks each question once, and assumes that hooks with

@@ -14,7 +14,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // SettingsInput is like Input for ClusterSettings.

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/podadmission"
+	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 )
 
 // admissionTimeout is longer than the longest timeout of a webhook.

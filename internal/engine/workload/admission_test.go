@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/podadmission"
+	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 )
 
 // checkFailingWebhook uses a webhook whose server has stopped.

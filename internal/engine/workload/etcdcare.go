@@ -14,7 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 )
 
 // etcdCareTimeout limits the wait for a compaction or a defragmentation. The member continues after it.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

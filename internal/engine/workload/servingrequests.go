@@ -13,7 +13,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/kubeletserving"
+	"github.com/slipway-project/slipway/internal/model/credentials/kubeletserving"
 )
 
 var _ engine.ServingRequests = (*Connections)(nil)

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
 )
 
 // checkCharts refuses the add-on provider for Helm while a chart needs fields that its CRD would drop. It would upgrade the releases without them.

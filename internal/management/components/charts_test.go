@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
 )
 
 func TestAddonProviderDropsNoFields(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/drone/envsubst/v2"
 	"github.com/drone/envsubst/v2/parse"
 
-	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 )
 
 // maxVariables bounds the depth of the parser's recursion. Providers use fewer than a hundred.

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/model/personal"
+	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 )
 
 const rolePrefix = "slipway-personal-"

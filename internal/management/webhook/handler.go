@@ -21,7 +21,7 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/slipway-project/slipway/internal/inmemory/apistore/rules"
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 )
 
 // maxRequestBytes is far above two objects of the largest size. The API server sends the objects of a list one by one.

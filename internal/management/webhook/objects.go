@@ -10,7 +10,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 )
 
 // Name is the name of the Service and the Secret in kube-system, and of the ValidatingWebhookConfiguration.

@@ -9,7 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 // ReportAnnotation on a Cluster has the state of the add-ons that it selects. The controller restores it from the workload cluster.

@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 const (

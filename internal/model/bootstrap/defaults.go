@@ -7,7 +7,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 )
 
 // DefaultsKey is the entry of Input.Secrets that gives a cluster the safe defaults.

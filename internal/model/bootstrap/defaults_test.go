@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/servers"

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/ignition"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/ignition"
 )
 
 // SameEffect reports whether two configurations make the same node. A default equals its stated value, and the order of

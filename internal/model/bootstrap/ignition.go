@@ -16,7 +16,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/ignition"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/ignition"
 )
 
 // The settings in these texts are the same as on the machines of Cluster API.

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/ignition"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/ignition"
 )
 
 func (c *ignitionConfig) addDisks(setup bootstrapv1.DiskSetup) error {

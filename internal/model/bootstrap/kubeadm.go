@@ -13,7 +13,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/ignition"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/ignition"
 )
 
 // Paths on the machine, from the bootstrap contract or kubeadm's defaults.

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/parsed"
+	"github.com/slipway-project/slipway/internal/model/objects/parsed"
 )
 
 // UploadedConfig is the ClusterConfiguration that kubeadm init uploads to the workload cluster (ConfigMap

@@ -6,7 +6,7 @@ import (
 	"crypto"
 	"crypto/x509"
 
-	"github.com/slipway-project/slipway/internal/model/parsed"
+	"github.com/slipway-project/slipway/internal/model/objects/parsed"
 )
 
 // These caches hold public data only, never private keys.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 )
 
 func TestDeletionOrder(t *testing.T) {

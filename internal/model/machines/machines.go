@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/templates/names"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )

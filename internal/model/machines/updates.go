@@ -7,8 +7,8 @@ import (
 	"time"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 // HasJoined reports whether a Machine may hold data. The provider ID survives a lost status.

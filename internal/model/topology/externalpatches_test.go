@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 func externalExample(t *testing.T) Input {

@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/health"
+	"github.com/slipway-project/slipway/internal/model/machines/health"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 	"github.com/slipway-project/slipway/internal/model/templates"
 )
 

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
-	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected objects in testdata")

@@ -11,8 +11,8 @@ import (
 	apischema "k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 )
 
 // patchVersion returns the API version in which the class patches a template. A class can have definitions for several;

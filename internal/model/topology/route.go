@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/hooks"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // TestUpgradeSequence has a stable control plane of v1.37.3, two MachineDeployments and a MachinePool.

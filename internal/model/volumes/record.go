@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
 // CheckAutoscaler fails if an autoscaler does not allow a number of machines. The warnings also apply if the caller overrides that.

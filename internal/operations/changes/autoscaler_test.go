@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
 func TestEditRespectsAutoscaler(t *testing.T) {

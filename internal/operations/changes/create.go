@@ -15,8 +15,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/inventory"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
 )
 
 // NewCluster describes a new cluster of a class.

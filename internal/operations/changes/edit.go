@@ -16,13 +16,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/upgrade"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
 // Edit changes an existing cluster. Empty fields change nothing.

@@ -3,7 +3,7 @@
 package changes
 
 import (
-	"github.com/slipway-project/slipway/internal/operations/listing"
+	"github.com/slipway-project/slipway/internal/operations/inspection/listing"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 

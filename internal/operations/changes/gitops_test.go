@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/gitops"
+	"github.com/slipway-project/slipway/internal/operations/changes/gitops"
 )
 
 // TestWarningsPrecedeWrites tests package gitops, which needs the managed fields of a real API server.

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
-	"github.com/slipway-project/slipway/internal/operations/hazards"
+	"github.com/slipway-project/slipway/internal/operations/changes/hazards"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

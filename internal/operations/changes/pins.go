@@ -12,8 +12,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/upgrade"
+	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

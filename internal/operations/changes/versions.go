@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 )
 
 // Origins names the Cluster of each snapshot; nil if all are of one Cluster, and no other has the name now. present is empty if it is unknown.

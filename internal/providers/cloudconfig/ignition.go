@@ -15,7 +15,7 @@ import (
 	"github.com/vincent-petithory/dataurl"
 	"k8s.io/utils/ptr"
 
-	"github.com/slipway-project/slipway/internal/model/ignition"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/ignition"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/model/ignition"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/ignition"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 

@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/model/keys"
-	"github.com/slipway-project/slipway/internal/model/registries"
+	"github.com/slipway-project/slipway/internal/model/addons/delivery"
+	"github.com/slipway-project/slipway/internal/model/addons/registries"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )

@@ -6,7 +6,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-project/slipway/internal/model/nodetasks"
+	"github.com/slipway-project/slipway/internal/model/machines/nodetasks"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/access"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 	"github.com/slipway-project/slipway/internal/system/platform"

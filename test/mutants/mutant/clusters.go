@@ -6,7 +6,7 @@ var clusterMutants = []Mutant{
 	{
 		Name: "pause-ignored", Invariant: "nothing changes while paused", Step: "pauses the Cluster", Scenario: "scale-up while paused",
 		Description: "controllers write while the Cluster is paused",
-		File:        "internal/model/lifecycle/paused.go",
+		File:        "internal/model/objects/lifecycle/paused.go",
 		Old:         "if cluster != nil && cluster.Spec.Paused != nil && *cluster.Spec.Paused {",
 		New:         "if cluster != nil && cluster.Spec.Paused != nil && *cluster.Spec.Paused && cluster.Name == \"\" {",
 	},

@@ -50,7 +50,7 @@ var engineMutants = []Mutant{
 	{
 		Name: "transition-time-changes", Invariant: "settled clusters cause no writes", Scenario: "worker lifecycle",
 		Description: "lastTransitionTime changes although the status of the condition does not",
-		File:        "internal/model/conditions/conditions.go",
+		File:        "internal/model/objects/conditions/conditions.go",
 		Old:         "was != nil && was.Status == condition.Status {",
 		New:         "was != nil && was.Status == condition.Status && now.Sub(was.LastTransitionTime.Time) < time.Minute {",
 	},

@@ -112,7 +112,7 @@ var restoreMutants = []Mutant{
 		Name: "defragment-leader-first", Invariant: "defragmentation waits for its turn",
 		Scenario:    "fragmented databases during and after a rollout",
 		Description: "the leader is defragmented before its followers",
-		File:        "internal/model/etcdcare/next.go",
+		File:        "internal/model/etcd/etcdcare/next.go",
 		Old:         "return member.ID == leader.ID }",
 		New:         "return member.ID != leader.ID && needs(leader) }",
 	},

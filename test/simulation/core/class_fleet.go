@@ -16,7 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/waves"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 )
 
 // A fleet adds Clusters of the same class to a run. Only the controllers of classes see them. The environment acts as the

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/controllers/machineheal"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/reboots"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/model/healing"
-	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/reboots"
 )

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 

@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/extensionconfig"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // Namespaces with this prefix have an ExtensionConfig of the same name.

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/internal/model/objects/conversion"
 	"github.com/slipway-project/slipway/test/randomobjects"
 )
 

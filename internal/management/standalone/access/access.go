@@ -27,7 +27,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
-	"github.com/slipway-project/slipway/internal/model/personal"
+	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"github.com/slipway-project/slipway/internal/model/personal"
+	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 )
 
 func TestRequestCheck(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/waves"
+	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
 // isActive excludes objects that are being deleted, and paused ones, which tools move and users repair in any order.

@@ -9,7 +9,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
-	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 func TestRulesFollowTheCluster(t *testing.T) {

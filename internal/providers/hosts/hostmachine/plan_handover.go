@@ -5,7 +5,7 @@ package hostmachine
 import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/quorum"
+	"github.com/slipway-project/slipway/internal/model/safety/quorum"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 )

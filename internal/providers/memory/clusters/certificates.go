@@ -22,7 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/personal"
+	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 )
 
 // certificateValidity is kubeadm's default for server certificates.

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/access/rotating"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+const defaultRotationWait = 3 * time.Hour
+
+type rotateFlags struct {
+	target targetFlags
+	wait   time.Duration
+	dryRun bool
+}
+
+func (t *tool) rotateCommand() *cobra.Command {
+	return commandGroup("rotate", "Replace the certificate authorities (CA) of clusters", "  slipway rotate authorities demo --wait", t.rotateAuthoritiesCommand())
+}
+
+func (t *tool) rotateAuthoritiesCommand() *cobra.Command {
+	var flags rotateFlags
+	command := &cobra.Command{
+		Use:   "authorities CLUSTER",
+		Short: "Replace the certificate authorities of a cluster",
+		Long: `Replace the certificate authorities of a cluster (Kubernetes, etcd, front proxy) and its service account key,
+while its API keeps answering. The controllers replace each control-plane machine three times and each worker
+twice. A rotation can be paused with its Cluster, but not undone.
+
+All earlier kubeconfigs, client certificates and service account tokens stop working. Pods get new tokens. Get a
+new kubeconfig once the first machine is being replaced: it works during the rotation and afterwards.
+
+During a rotation the command starts no other one, so you can run it again to wait.`,
+		Example: `  slipway rotate authorities demo --wait
+
+  # only check the cluster, and print the steps
+  slipway rotate authorities demo --dry-run`,
+		Args: oneName("cluster"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			if flags.wait < 0 {
+				return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
+			}
+			return t.rotateAuthorities(command.Context(), flags, arguments[0])
+		},
+		ValidArgsFunction: t.completeClusters(&flags.target),
+	}
+	flags.target.addFlags(command)
+	f := command.Flags()
+	f.BoolVar(&flags.dryRun, "dry-run", false, "check the cluster and print the steps without starting them")
+	f.DurationVar(&flags.wait, "wait", 0, "wait until the old authorities are dropped, at most for this time, such as --wait=30m")
+	f.Lookup("wait").NoOptDefVal = defaultRotationWait.String()
+	return command
+}
+
+func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name string) error {
+	m, cluster, err := t.findCluster(ctx, flags.target, name, destructiveUse)
+	if err != nil {
+		return err
+	}
+	tree, err := m.readClusterTree(ctx, cluster)
+	if err == nil {
+		err = localvolumes.CheckRotation(cluster, tree.Machines)
+	}
+	if err != nil {
+		return err
+	}
+	for i := range tree.Machines {
+		if moves := volumes.MoveWarning(&tree.Machines[i]); moves != "" {
+			fmt.Fprintf(t.err, "%s, in each round of replacements.\n", moves)
+		}
+	}
+	key, p, began := client.ObjectKeyFromObject(cluster), newProgress(t.err, t.now), t.now()
+	request, started, err := rotating.Request(ctx, m.client, key, began, flags.dryRun)
+	if err != nil {
+		return err
+	}
+	if !started {
+		p.println("A rotation of the authorities of Cluster %s is already in progress.", key)
+	}
+	for _, note := range rotating.ManualTasks(tree) {
+		p.println("%s", note)
+	}
+	if t.noteWindow(ctx, m, key); t.windowNotice != "" {
+		t.printNote("the rotation does not wait if an authority expires within 30 days")
+	}
+	if flags.dryRun {
+		return writeTable(t.out, rotationRows(tree))
+	}
+	kubeconfig := shell.Command("slipway get kubeconfig %s%s", name, operations.NamespaceFlag(key.Namespace))
+	p.println("Earlier kubeconfigs stop working in step 3 of %d. Once the first machine is being replaced, get a new one with: %s", len(authorities.Steps()), kubeconfig)
+	if flags.wait == 0 {
+		p.println("The controllers rotate the authorities; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", name, operations.NamespaceFlag(key.Namespace)))
+		return nil
+	}
+	if err := t.waitFor(ctx, m, clusterWait{
+		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new authorities", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
+		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotating.Steps(tree.Cluster, request) }, planned: true,
+	}, p); err != nil {
+		return err
+	}
+	p.println("Cluster %s has new authorities after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
+	return nil
+}
+
+func rotationRows(tree clustertree.Tree) [][]string {
+	rows := [][]string{{"STEP", "REPLACES", "RESULT"}}
+	for i, one := range authorities.Steps() {
+		replaced := phrase.Plural(len(tree.WorkerMachines()), "worker")
+		if one.ControlPlane {
+			replaced = phrase.Plural(len(tree.ControlPlaneMachines()), "control-plane machine")
+		}
+		rows = append(rows, []string{fmt.Sprint(i + 1), replaced, one.Title})
+	}
+	return rows
+}

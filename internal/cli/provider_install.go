@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/model/objects/manifest"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+const providerPollInterval = 250 * time.Millisecond
+
+type providerFlags struct {
+	target        targetFlags
+	request       components.Request
+	name, version string
+	timeout       time.Duration
+}
+
+const providerInstallHelp = `Install a provider from its published components, and wait until it is ready. NAME is that of
+clusterctl, such as aws, aws:v2.13.0 or bootstrap-talos; without a version it means the highest release
+whose contract Slipway supports.
+
+Variables such as ${AWS_B64ENCODED_CREDENTIALS} come from the environment, else from clusterctl.yaml.
+If the management cluster has no cert-manager, Slipway issues the certificates of the webhooks.
+
+slipway up has no nodes. There, --program replaces the provider's image: the program is copied to the data
+directory and runs as a child process, as your user and without isolation.
+
+Run the command again to resume.`
+
+const providerUpgradeHelp = `Change an installed provider to another release, or apply its components again, such as with new
+credentials in the environment. Objects that only the previous release had are deleted, except CRDs.
+The values of --env and --arg stay unless you give new ones, and so does the program if the version stays.
+It downgrades only to a version, a file or a URL that you name.`
+
+func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
+	flags := providerFlags{request: components.Request{Upgrade: upgrade}}
+	command := &cobra.Command{
+		Use: "install NAME[:VERSION]|FILE|URL", Short: "Install a provider", Long: providerInstallHelp,
+		Example: `  export AWS_B64ENCODED_CREDENTIALS=$(clusterawsadm bootstrap credentials encode-as-profile)
+  slipway provider install aws:v2.13.0
+
+  # beside slipway up
+  slipway provider install infrastructure-components.yaml --program ./manager`,
+		Args: oneName("provider"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.installProvider(command.Context(), command.InOrStdin(), arguments[0], flags)
+		},
+	}
+	if upgrade {
+		command.Use, command.Short, command.Long = "upgrade NAME[:VERSION]|FILE|URL", "Upgrade a provider", providerUpgradeHelp
+		command.Example = `  slipway provider upgrade aws:v2.13.1`
+	}
+	flags.target.addClusterFlags(command)
+	f := command.Flags()
+	f.StringVar(&flags.request.Program, "program", "", "program that replaces the provider's image beside slipway up")
+	f.StringArrayVar(&flags.request.Overrides.Environment, "env", nil, "further variable of the provider's process, as NAME=VALUE; repeatable")
+	f.StringArrayVar(&flags.request.Overrides.Arguments, "arg", nil, "further argument of the provider's process, such as --arg=--v=4; repeatable")
+	f.StringVar(&flags.name, "name", "", "name of the provider, if its components have none, such as infrastructure-aws")
+	f.StringVar(&flags.version, "version", "", "version of the components in FILE or URL (default: from their address or image)")
+	f.DurationVar(&flags.timeout, "timeout", 5*time.Minute, "how long to wait until the provider is ready; 0: do not wait")
+	_ = command.MarkFlagFilename("program")
+	return command
+}
+
+func (t *tool) installProvider(ctx context.Context, in io.Reader, argument string, flags providerFlags) (err error) {
+	if flags.timeout < 0 {
+		return operations.UsageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
+	}
+	if err := flags.request.Overrides.Check(); err != nil {
+		return operations.UsageErrorf("--env: %v", err)
+	}
+	installer, err := t.connectInstaller(ctx, flags.target)
+	if err != nil {
+		return err
+	}
+	if flags.request.Components, err = t.readComponents(ctx, in, argument, flags); err != nil {
+		return err
+	}
+	prepared, err := installer.Prepare(ctx, flags.request, t.now())
+	if err != nil {
+		return err
+	}
+	if prepared.Warning != "" {
+		fmt.Fprintln(t.err, "Warning: "+prepared.Warning)
+	}
+	p := newProgress(t.err, t.now)
+	defer func() {
+		if err != nil {
+			p.failed()
+		}
+	}()
+	p.start(fmt.Sprintf("Applying %s of %s %s", phrase.Plural(len(prepared.Objects), "object"), prepared.Name, prepared.Version))
+	if err := installer.Apply(ctx, prepared); err != nil {
+		return withHint(err, "Correct the cause and run the command again, or undo it with: slipway provider remove %s", prepared.Name)
+	}
+	p.done("")
+	state := "is installed; see its health with: slipway provider list"
+	if flags.timeout > 0 {
+		p.start("Starting the provider")
+		if err := waitForProvider(ctx, installer, components.Provider{Name: prepared.Name, Namespace: prepared.Namespace}, flags.timeout, p); err != nil {
+			return err
+		}
+		p.done("")
+		state = "is ready."
+	}
+	if prepared.Previous != "" && prepared.Previous != prepared.Version {
+		state = "has replaced " + prepared.Previous + " and " + state
+	}
+	fmt.Fprintf(t.out, "Provider %s %s %s\n", prepared.Name, prepared.Version, state)
+	return nil
+}
+
+func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string, flags providerFlags) (*components.Components, error) {
+	config, err := components.ReadConfig()
+	if err != nil {
+		return nil, err
+	}
+	source, err := config.Locate(argument)
+	if err != nil {
+		return nil, err
+	}
+	if flags.version != "" && source.Name != "" {
+		return nil, operations.UsageErrorf("--version is for a file or a URL; write %s:%s", source.Name, flags.version)
+	}
+	source.Implicit = source.Implicit && flags.version == ""
+	if source.Version = cmp.Or(flags.version, source.Version); flags.name != "" {
+		source.Name = components.FullName(flags.name)
+	}
+	read := func(source components.Source) ([]byte, error) {
+		if source.URL == "" {
+			return readFile(in, source.Path)
+		}
+		return download(ctx, source)
+	}
+	source, warning, err := source.Latest(read)
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return nil, err
+	}
+	if warning != "" {
+		fmt.Fprintln(t.err, "Warning: "+phrase.OneLine(warning))
+	}
+	raw, err := read(source)
+	if err != nil && source.URL != "" && ctx.Err() == nil {
+		return nil, withHint(err, "Check the name and the version, or give a file with the components")
+	} else if err != nil {
+		return nil, err
+	}
+	parsed, err := components.Parse(raw, source, config.Variable)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
+	return parsed, nil
+}
+
+// download refuses connections without encryption to other machines, because components have an administrator's rights.
+func download(ctx context.Context, source components.Source) ([]byte, error) {
+	address, err := url.Parse(source.URL)
+	if err != nil {
+		return nil, errors.New("the URL is malformed: " + operations.InnermostText(err))
+	}
+	local := address.Hostname() == "localhost" || net.ParseIP(address.Hostname()).IsLoopback()
+	if address.Scheme != "https" && (address.Scheme != "http" || !local) {
+		return nil, fmt.Errorf("%s: use an https:// address, or download the file and check it first", source)
+	}
+	downloads, err := releases.FromEnvironment("")
+	if err != nil {
+		return nil, err
+	}
+	return downloads.Read(ctx, source.URL, source.Official, manifest.MaxBytes)
+}
+
+func waitForProvider(ctx context.Context, installer components.Installer, provider components.Provider, timeout time.Duration, p *progress) error {
+	for deadline := time.Now().Add(timeout); ; {
+		if err := provider.ReadHealth(ctx, installer.Client); err != nil || provider.Health == components.Ready {
+			return err
+		}
+		if provider.Health == components.Failed || time.Now().After(deadline) {
+			return withHint(fmt.Errorf("provider %s is installed, but not ready: %s", provider.Name, describeHealth(provider)),
+				"Correct the cause and run slipway provider upgrade, or undo the installation with: slipway provider remove %s", provider.Name)
+		}
+		p.setDetail(provider.Message)
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(providerPollInterval):
+		}
+	}
+}

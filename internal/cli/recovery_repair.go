@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/recovery"
+)
+
+func (t *tool) repairCommand() *cobra.Command {
+	const example = "  slipway repair machine demo-control-plane-x7k2p"
+	var flags targetFlags
+	var request recovery.Repair
+	command := &cobra.Command{
+		Use: "machine NAME", Short: "Repair the services, manifests or etcd member of a machine, and keep the machine",
+		Long: `Inspect a container or a host, repair the broken part, and wait until the machine works. Its volumes stay.
+
+Stopped services are started, and a host gets deleted manifests of the control plane back. A damaged etcd member
+is rebuilt if the others are a healthy majority; its old data stays on the machine. Without such a finding, a
+machine that does not work gets a restart of containerd and the kubelet, which its containers survive.`,
+		Example: example + "\n" + example + " --rebuild-etcd",
+		Args:    oneName("Machine"), ValidArgsFunction: t.completeNames(&flags, clustertree.MachineKind),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			if request.Timeout <= 0 {
+				return operations.UsageErrorf("--timeout must be positive, such as 5m")
+			}
+			return t.repairMachine(command.Context(), flags, arguments[0], request)
+		},
+	}
+	flags.addFlags(command)
+	command.Flags().BoolVar(&request.RebuildEtcd, "rebuild-etcd", false, "rebuild the etcd member also without evidence of damage")
+	command.Flags().DurationVar(&request.Timeout, "timeout", 30*time.Minute, "fail after this time; the controllers continue")
+	return commandGroup("repair", "Repair a part of a machine without replacing the machine", example, command)
+}
+
+func (t *tool) repairMachine(ctx context.Context, flags targetFlags, name string, request recovery.Repair) error {
+	m, err := t.connect(ctx, flags)
+	if err != nil {
+		return err
+	}
+	if err := m.checkInstalled(); err != nil {
+		return err
+	}
+	key, p := client.ObjectKey{Name: name}, newProgress(t.err, t.now)
+	if key.Namespace, err = t.findNamespace(ctx, m, clustertree.MachineKind, name, destructiveUse); err != nil {
+		return err
+	}
+	if _, err := m.getObject(ctx, clustertree.MachineKind, key); err != nil {
+		return err
+	}
+	result, err := request.Run(ctx, m.client, key, t.now(), func(text string) { p.println("%s", text) })
+	if err == nil {
+		p.println("%s", result)
+	}
+	return err
+}

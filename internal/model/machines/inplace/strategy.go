@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inplace
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
+)
+
+// StrategyAnnotation on a KubeadmControlPlane or MachineDeployment holds its Strategy.
+const StrategyAnnotation = "slipway.dev/update-strategy"
+
+// Strategy is the way in which a changed spec reaches existing Machines.
+type Strategy string
+
+// Replace is the default.
+const (
+	Replace    Strategy = "Replace"
+	IfPossible Strategy = "InPlaceIfPossible"
+	Only       Strategy = "InPlaceOnly"
+)
+
+// StrategyOf returns Only with the error for an unknown value or key: a misspelling must not cost the data on a machine.
+func StrategyOf(owner metav1.Object) (Strategy, error) {
+	value, _, err := keys.Read(owner, StrategyAnnotation)
+	if err != nil {
+		return Only, err
+	}
+	if key := misspelledKey(owner.GetAnnotations()); key != "" && value == "" {
+		return Only, fmt.Errorf("the annotation %q is unknown; did you mean %s?", key, StrategyAnnotation)
+	}
+	return cmp.Or(Strategy(value), Replace), nil
+}
+
+// misspelledKey finds a key by its value, also if it is too far from ours for the table.
+func misspelledKey(annotations map[string]string) (first string) {
+	for key, value := range annotations {
+		similar := strings.HasPrefix(key, "slipway") || strings.HasSuffix(key, "update-strategy")
+		if strategy := Strategy(value); similar && (strategy == Only || strategy == IfPossible) && (first == "" || key < first) {
+			first = key
+		}
+	}
+	return first
+}
+
+// NotPossibleReason is the reason of an owner that is blocked by the strategy Only.
+const NotPossibleReason = "InPlaceUpdateNotPossible"
+
+// NotPossibleMessage adds the next step to the cause of NotPossibleReason.
+func NotPossibleMessage(cause string) string {
+	return fmt.Sprintf("%s; undo the change, or allow new Machines with the annotation %s=%s", cause, StrategyAnnotation, IfPossible)
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetasks
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+)
+
+// DescriptionsFolder is below the folder of a cluster in a store.
+const DescriptionsFolder = "volume-backups"
+
+// Backup describes a verified snapshot of restic. The store has it as JSON beside the repository, so a list needs neither a key nor a machine.
+type Backup struct {
+	ID          string                `json:"id"`
+	Claim       string                `json:"claim"`
+	Time        time.Time             `json:"time"`
+	Consistency storagev1.Consistency `json:"consistency"`
+	Bytes       int64                 `json:"bytes"`
+	// Volume distinguishes claims that have had the same name. The other fields are for a new claim.
+	Volume       string                              `json:"volume"`
+	StorageClass string                              `json:"storageClass"`
+	Capacity     corev1.ResourceList                 `json:"capacity"`
+	AccessModes  []corev1.PersistentVolumeAccessMode `json:"accessModes"`
+}
+
+// BackupOf describes the backup of a volume in a task.
+func BackupOf(record Record, volume Volume) Backup {
+	spec := volume.Old.Spec
+	return Backup{
+		ID: volume.Backup, Claim: volume.Claim(), Time: record.Saved, Consistency: record.Consistency, Bytes: volume.Bytes,
+		Volume: volume.Old.Name, StorageClass: spec.StorageClassName, Capacity: spec.Capacity, AccessModes: spec.AccessModes,
+	}
+}
+
+// Expired returns the IDs to remove from a list, newest first. The rule is that of etcd's snapshots, so an empty successor of a volume
+// displaces none of its backups.
+func Expired(list []Backup, verified Backup, retention etcdv1.Retention) []string {
+	asSnapshot := func(b Backup) snapshots.Info {
+		return snapshots.Info{Name: b.ID, Time: b.Time, ClusterUID: types.UID(b.Volume)}
+	}
+	all := make([]snapshots.Info, len(list))
+	for i, backup := range list {
+		all[i] = asSnapshot(backup)
+	}
+	return snapshots.Expired(all, asSnapshot(verified), retention)
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package volumetasks has the steps and the jobs of VolumeTasks, and the rules of VolumePolicies (docs/adr/0098-moves-of-volumes.md).
+package volumetasks
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+const (
+	// RecordAnnotation on a VolumeTask has its step and its decisions, as JSON. The controllers write it.
+	RecordAnnotation = "storage.slipway.dev/progress"
+	// LockAnnotation on a PersistentVolumeClaim begins with the ID of its last VolumeTask. Others wait until that one has ended.
+	LockAnnotation = "storage.slipway.dev/last-task"
+	// CreatorLabel on a VolumeTask is "policy" or "command". Such a task is deleted an hour after its end.
+	CreatorLabel = "storage.slipway.dev/created-by"
+)
+
+// The values of CreatorLabel.
+const (
+	ByPolicy  = "policy"
+	ByCommand = "command"
+)
+
+// The kinds of the group.
+var (
+	TaskKind   = storagev1.GroupVersion.WithKind(storagev1.VolumeTaskKind)
+	PolicyKind = storagev1.GroupVersion.WithKind(storagev1.VolumePolicyKind)
+)
+
+// Step is the state of a task. All actions have the same steps, and skip the ones that they do not need.
+type Step string
+
+const (
+	// Checking changes nothing, and has no record.
+	Checking Step = "Checking"
+	// Copying is the pass during which the application runs.
+	Copying Step = "Copying"
+	// Stopping deletes the PersistentVolumes, so that no Pod of the claims can start, and then stops the running ones.
+	Stopping Step = "Stopping"
+	// Finishing is the last pass.
+	Finishing Step = "Finishing"
+	// Starting creates the PersistentVolumes again. From here on only a user can choose the old copy, because the new one may have writes.
+	Starting Step = "Starting"
+	// Cleaning removes the old copy, or verifies and lists a backup.
+	Cleaning Step = "Cleaning"
+	// Reverting returns the claims to the old copy, and removes the new one.
+	Reverting Step = "Reverting"
+	Succeeded Step = "Succeeded"
+	Failed    Step = "Failed"
+	// Unknown is the step of a record that is unreadable or was removed.
+	Unknown Step = "Unknown"
+)
+
+// Ended reports whether nothing follows.
+func (s Step) Ended() bool { return s == Succeeded || s == Failed }
+
+// Record has all that another process needs to continue a task.
+type Record struct {
+	Step    Step      `json:"step"`
+	Since   time.Time `json:"since"`
+	Volumes []Volume  `json:"volumes"`
+	// A backup has no Target, and a restore may have no Source.
+	Source Place `json:"source,omitzero"`
+	Target Place `json:"target,omitzero"`
+
+	Consistency storagev1.Consistency `json:"consistency,omitempty"`
+	// Saved is the time of the backup's data.
+	Saved time.Time `json:"saved,omitzero"`
+	// From is the backup of a restore.
+	From Backup `json:"from,omitzero"`
+
+	// Pods is the number that must be ready again. Forced is true if they stop in spite of a budget.
+	Pods    int       `json:"pods,omitempty"`
+	Forced  bool      `json:"forced,omitempty"`
+	Stopped time.Time `json:"stopped,omitzero"`
+	// Switched is true once Pods may have used the new copy.
+	Switched bool `json:"switched,omitempty"`
+
+	// Figures describe the passes and the outage.
+	Figures []string `json:"figures,omitempty"`
+	// Problem is the cause of a failure, or else a warning.
+	Problem string `json:"problem,omitempty"`
+}
+
+// Place is a Machine with its Node, and the label kubernetes.io/hostname of that.
+type Place struct {
+	Machine string `json:"machine"`
+	Node    string `json:"node"`
+	Host    string `json:"host"`
+}
+
+// Volume is one claim of a task.
+type Volume struct {
+	// Old is the PersistentVolume from before the task, with the claim in its claimRef. It has no UID if the claim had no volume.
+	Old corev1.PersistentVolume `json:"old"`
+	// Folder is the new copy. Its name is unique, so a task never writes to a folder that exists.
+	Folder string `json:"folder,omitempty"`
+	Bytes  int64  `json:"bytes,omitempty"`
+	Backup string `json:"backup,omitempty"`
+}
+
+// Claim returns NAMESPACE/NAME.
+func (v Volume) Claim() string { return v.Old.Spec.ClaimRef.Namespace + "/" + v.Old.Spec.ClaimRef.Name }
+
+// Valid implements records.Record.
+func (r Record) Valid() bool {
+	return slices.Contains([]Step{Copying, Stopping, Finishing, Starting, Cleaning, Reverting, Succeeded, Failed}, r.Step) && len(r.Volumes) > 0 &&
+		!slices.ContainsFunc(r.Volumes, func(v Volume) bool { return v.Old.Spec.ClaimRef == nil })
+}
+
+// RecordOf returns the record of a task. The status is the evidence of a removed one, without which a restore would run twice.
+func RecordOf(task *storagev1.VolumeTask) Record {
+	text := task.Annotations[RecordAnnotation]
+	if text == "" && (task.Status.Step == "" || task.Status.Step == string(Checking)) {
+		return Record{Step: Checking}
+	}
+	record, err := records.Decode[Record](cmp.Or(text, records.Removed))
+	if err != nil {
+		return Record{Step: Unknown, Problem: "its annotation " + RecordAnnotation + " " + err.Error()}
+	}
+	return record
+}
+
+// Bytes returns the size of all volumes.
+func (r Record) Bytes() (sum int64) {
+	for _, volume := range r.Volumes {
+		sum += volume.Bytes
+	}
+	return sum
+}
+
+// IDOf returns a short name of a task, which a move to another management cluster keeps.
+func IDOf(task *storagev1.VolumeTask) string {
+	return fmt.Sprintf("%.5x", sha256.Sum256([]byte(lifecycle.FirstUID(task))))
+}
+
+// New returns a task without a name.
+func New(cluster *clusterv1.Cluster, creator string, spec storagev1.VolumeTaskSpec) *storagev1.VolumeTask {
+	spec.ClusterName = cluster.Name
+	return &storagev1.VolumeTask{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: cluster.Namespace, Labels: map[string]string{clusterv1.ClusterNameLabel: cluster.Name, CreatorLabel: creator},
+		OwnerReferences: []metav1.OwnerReference{{
+			APIVersion: clusterv1.GroupVersion.String(), Kind: clusterv1.ClusterKind, Name: cluster.Name, UID: cluster.UID,
+		}},
+	}}
+}
+
+// Command returns a command of slipway volume for a claim.
+func Command(verb, namespace, cluster, claim string) string {
+	command := shell.Command("slipway volume %s %s --cluster %s", verb, claim, cluster)
+	if namespace != metav1.NamespaceDefault {
+		command += shell.Command(" -n %s", namespace)
+	}
+	return command
+}

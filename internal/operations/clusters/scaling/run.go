@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package scaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/changes"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/simulate"
+)
+
+// Scaler carries out requests for one cluster.
+type Scaler struct {
+	Planner  changes.Planner
+	ReadTree func(context.Context) (clustertree.Tree, error)
+	DryRun   bool
+}
+
+// Run checks and writes a request. The forecast is nil unless one was needed. Unlike a planned change, a request is decided again if
+// objects change meanwhile, so it also works during a rollout.
+func (s Scaler) Run(ctx context.Context, r Request) (p Plan, forecast *simulate.Forecast, err error) {
+	for range operations.MaxWriteAttempts {
+		if p, forecast, err = s.try(ctx, r); !errors.Is(err, changes.ErrOutdated) {
+			break
+		}
+	}
+	return p, forecast, err
+}
+
+func (s Scaler) try(ctx context.Context, r Request) (p Plan, forecast *simulate.Forecast, err error) {
+	tree, err := s.ReadTree(ctx)
+	if err != nil {
+		return p, nil, err
+	}
+	class := &clusterv1.ClusterClass{}
+	if !tree.Cluster.Spec.Topology.IsDefined() || s.Planner.Client.Get(ctx, topology.ClassOf(tree.Cluster), class) != nil {
+		class = nil // only a new group needs it
+	}
+	if p, err = r.Plan(tree, class); err != nil || len(p.writes) == 0 {
+		return p, nil, err
+	}
+	planner := s.Planner.ForCluster(tree.Cluster)
+	for _, change := range p.Changes {
+		if change.isNew {
+			continue
+		}
+		// A topology accepts numbers that the rules of the group's kind refuse later.
+		if err := planner.Client.Patch(ctx, change.patch().Object, client.Merge, client.DryRunAll, operations.FieldOwner); apierrors.IsInvalid(err) {
+			return p, nil, err
+		}
+	}
+	proposal, err := planner.Validate(ctx, p.writes)
+	if err != nil {
+		return p, nil, err
+	}
+	if s.DryRun || p.needsForecast(tree) {
+		// Scaling needs fewer rights than a forecast, so it continues without one.
+		if planned, err := planner.Plan(ctx, p.writes); errors.Is(err, changes.ErrOutdated) {
+			return p, nil, err
+		} else if err != nil {
+			p.Warnings = append(p.Warnings, "Hosts and volumes are not checked: "+operations.ErrorText(err))
+		} else {
+			forecast = &planned.Forecast
+		}
+	}
+	if forecast != nil {
+		err = p.checkForecast(tree, *forecast, r.Force)
+	}
+	if err != nil || s.DryRun {
+		return p, forecast, err
+	}
+	return p, forecast, proposal.Apply(ctx)
+}
+
+// needsForecast reports whether new machines need Hosts, or deleted ones may have data.
+func (p Plan) needsForecast(tree clustertree.Tree) bool {
+	return p.needsHosts(tree) || slices.ContainsFunc(p.Changes, func(c Change) bool {
+		return c.To < c.From && slices.ContainsFunc(c.Machines, func(m clusterv1.Machine) bool { return volumes.Held(&m) || volumes.LossWarning(&m) != "" })
+	})
+}
+
+func (p Plan) needsHosts(tree clustertree.Tree) bool {
+	return tree.Cluster.Spec.InfrastructureRef.Kind == hostsv1.HostClusterKind && slices.ContainsFunc(p.Changes, func(c Change) bool { return c.To > c.From })
+}
+
+func (p *Plan) checkForecast(tree clustertree.Tree, forecast simulate.Forecast, force bool) error {
+	p.Warnings = slices.Concat(forecast.Losses, p.Warnings, forecast.Warnings)
+	seen := map[string]bool{}
+	for _, pending := range forecast.Pending {
+		if pending.Reason == hostsv1.NoHostFitsReason && p.needsHosts(tree) && !force {
+			return fmt.Errorf("there are too few free Hosts: %s; with --force, the new machines wait for Hosts", pending.Message)
+		}
+		if changes.NeedsPerson(pending.Outcome) && !seen[pending.Reason] && !strings.HasPrefix(pending.Object, clusterv1.ClusterClassKind+" ") {
+			seen[pending.Reason], p.Warnings = true, append(p.Warnings, pending.Object+" will wait: "+pending.Message)
+		}
+	}
+	if forecast.IncompleteReason != "" && p.needsHosts(tree) && !force {
+		return fmt.Errorf("cannot check that there are enough free Hosts: %s; to scale anyway, add --force", forecast.IncompleteReason)
+	} else if forecast.IncompleteReason != "" {
+		p.Warnings = append(p.Warnings, "the check of Hosts and volumes is incomplete: "+forecast.IncompleteReason)
+	}
+	return nil
+}

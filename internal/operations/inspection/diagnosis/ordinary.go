@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnosis
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+)
+
+// A Machine usually starts or is updated within usualStart, and is drained or deleted within usualStop.
+// A controller reacts within usualReaction.
+const usualStart, usualStop, usualReaction = 5 * time.Minute, time.Minute, 20 * time.Second
+
+// ordinaryReasons occur in each creation and rollout. An unknown reason, as of another provider, may be a failure.
+var ordinaryReasons = []string{
+	"NotReady", "NotAvailable", "NotProvisioned", "NotCompleted", "Provisioning", "LoadingImages", "Bootstrapping",
+	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy",
+	clusterv1.RollingOutReason, clusterv1.ScalingUpReason, clusterv1.ScalingDownReason, clusterv1.DeletingReason, "DrainingNode", "DeletingNode",
+}
+
+// troubleWords is needed because the reasons of summaries are the same for a failure.
+var troubleWords = regexp.MustCompile(`(?i)\b(blocked|cannot|fail(s|ed|ing)|refuse[sd]|denied|exit code|timed out|does not answer)\b`)
+
+// OrdinaryUntil returns the time until which a root cause is a normal step of a change; zero if it is none. Each Machine must
+// be ready, or be starting, stopping or in an update.
+func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
+	c := root.Condition
+	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
+	if !usual || root.IsHeld() || root.NeedsAction || root.Replacement != nil ||
+		troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil {
+		return time.Time{}
+	}
+	var limits []time.Time
+	for _, machine := range tree.Machines {
+		switch record := inplace.RecordOf(&machine); {
+		case record.Problem != "" || conditions.HasStatus(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse):
+			return time.Time{}
+		case machine.DeletionTimestamp != nil:
+			limits = append(limits, machine.DeletionTimestamp.Add(usualStop))
+		case record.Step == inplace.Draining:
+			limits = append(limits, record.Since.Add(usualStop))
+		case record.Active():
+			limits = append(limits, record.Since.Add(usualStart))
+		case isReady(clustertree.OfMachine(machine)):
+		case conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionUnknown) && machine.Status.NodeRef.IsDefined():
+			// Nodes cannot be read while the only API server is updated. Otherwise this one has stopped reporting.
+			if planes := tree.ControlPlaneMachines(); len(planes) != 1 || !inplace.RecordOf(&planes[0]).Active() {
+				return time.Time{}
+			}
+		default:
+			limits = append(limits, machine.CreationTimestamp.Add(usualStart))
+		}
+	}
+	// Between two Machines of a rollout, all are ready.
+	if c.Reason == "NotReported" || len(limits) == 0 && negativePolarityConditions[c.Type] {
+		limits = append(limits, c.LastTransitionTime.Add(usualReaction))
+	}
+	if len(limits) == 0 {
+		return time.Time{}
+	}
+	return slices.MinFunc(limits, time.Time.Compare)
+}

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+)
+
+// Chain leads from an object to the root cause of its problem.
+type Chain struct {
+	// Problems starts with the object itself and ends with the root cause. It is empty if the object is ready.
+	Problems []Problem
+	// AlsoNotReady lists other objects, as "Kind/name", that could be causes too. For a ready object, it lists its children
+	// that are not ready.
+	AlsoNotReady []string
+	// displaced needs action too, after the root cause.
+	displaced *Problem
+}
+
+// RootCause follows an object that is not ready to the root cause.
+func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
+	a := analysis{tree}
+	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
+		return a.current(start, a.withPreparation(a.withAddons(start, a.follow(start))))
+	}
+	return a.current(start, a.follow(start))
+}
+
+func (a analysis) follow(start clustertree.Object) Chain {
+	condition := NotReady(start)
+	if condition == nil && start.Kind == clustertree.MachineKind.Kind {
+		if outdated := conditions.Find(start.Conditions, clusterv1.UpToDateCondition); outdated != nil && outdated.Status != metav1.ConditionTrue {
+			condition = outdated
+		}
+	}
+	if condition == nil {
+		return Chain{AlsoNotReady: names(slices.DeleteFunc(a.children(start), isReady))}
+	}
+	if problems := outageChain(a.Tree, Problem{Object: start, Condition: *condition}); problems != nil {
+		return Chain{Problems: problems}
+	}
+	var chain Chain
+	visited := map[string]bool{}
+	for object := start; ; {
+		visited[object.String()] = true
+		next, others := a.nextCause(object, *condition, visited)
+		chain.AlsoNotReady = append(chain.AlsoNotReady, names(others)...)
+		if next == nil {
+			chain.Problems = append(chain.Problems, a.rootProblem(object, *condition))
+			chain.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(name string) bool { return visited[name] })
+			return chain
+		}
+		if withOwners := hookOwners(object, *condition); withOwners != nil {
+			condition = withOwners
+		}
+		chain.Problems = append(chain.Problems, Problem{Object: object, Condition: *condition})
+		object, condition = *next, NotReady(*next)
+	}
+}
+
+func isReady(object clustertree.Object) bool { return NotReady(object) == nil }
+
+func names(objects []clustertree.Object) []string {
+	var list []string
+	for _, object := range objects {
+		list = append(list, object.String())
+	}
+	return list
+}
+
+// nextCause returns the object that another one waits for, and the other candidates. It returns nil for a root cause.
+func (a analysis) nextCause(object clustertree.Object, condition metav1.Condition, visited map[string]bool) (next *clustertree.Object, others []clustertree.Object) {
+	if setAside(object) != nil || withoutEtcd(object) != nil {
+		return nil, nil
+	}
+	if a.Cluster != nil && conditions.HasStatus(a.Cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue) {
+		return new(clustertree.OfCluster(a.Cluster)), nil
+	}
+	if a.refusesCorrection(object) {
+		return nil, nil
+	}
+	if hostcare.RecordOf(object).OutOfService() && updateOf(object) != nil {
+		return nil, nil // its Host may be off on purpose
+	}
+	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
+		return owner, nil
+	}
+	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedWrite(a, object, condition) != nil {
+		return nil, nil
+	}
+	candidates := slices.DeleteFunc(a.children(object), func(child clustertree.Object) bool {
+		// A Machine that waits for the removal of its etcd member waits for the control plane, not the reverse.
+		return visited[child.String()] || isReady(child) || (a.isControlPlane(object) && WaitsForEtcdRemoval(child))
+	})
+	except := func(chosen clustertree.Object) []clustertree.Object {
+		if object.Kind == clustertree.MachineKind.Kind { // its children wait for each other
+			return nil
+		}
+		return slices.DeleteFunc(slices.Clone(candidates), func(o clustertree.Object) bool { return o.String() == chosen.String() })
+	}
+	if blocked := slices.IndexFunc(candidates, a.needsActionBelow); blocked >= 0 {
+		return &candidates[blocked], except(candidates[blocked])
+	}
+	if a.needsAction(object) || updateOf(object) != nil || slices.ContainsFunc(object.Conditions, waitsForExtension) {
+		return nil, nil
+	}
+	if waitsOnlyForWindow(object, condition, candidates) {
+		return nil, nil
+	}
+	if found := a.prerequisite(object, condition); found != nil && !visited[found.String()] && !isReady(*found) {
+		return found, except(*found)
+	}
+	if len(candidates) == 0 {
+		return nil, nil
+	}
+	slices.SortStableFunc(candidates, a.compareCauses)
+	likely := candidates[0]
+	if likely.Kind == clustertree.MachineKind.Kind && a.joinIsOnHold(likely.GetName()) {
+		return nil, candidates // the Machines wait for the object
+	}
+	return &likely, except(likely)
+}
+
+// needsAction reports whether a problem of the object itself needs action.
+func (a analysis) needsAction(object clustertree.Object) bool {
+	if chartIsBlocked(object) {
+		return true
+	}
+	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
+		// Most problems do not prevent a deletion.
+		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition || p.Condition.Type == clusterv1.PausedCondition)
+	})
+}
+
+// needsActionBelow also reports problems of the objects below.
+func (a analysis) needsActionBelow(object clustertree.Object) bool {
+	return !isReady(object) && (a.needsAction(object) || slices.ContainsFunc(a.children(object), a.needsActionBelow))
+}
+
+// compareCauses sorts broken objects first, then changing ones, then objects that wait for another part of the cluster.
+// Machines with equal priority are sorted by age of the condition.
+func (a analysis) compareCauses(x, y clustertree.Object) int {
+	priority := func(object clustertree.Object) int {
+		config := a.BootstrapConfigs[object.GetName()]
+		if object.Kind == clustertree.MachineKind.Kind && config != nil && a.prerequisite(clustertree.Of(config), metav1.Condition{}) != nil {
+			return 2
+		}
+		if a.isOutdated(object, *NotReady(object)) { // it waits for its successor
+			return 2
+		}
+		if windows.IsHold(NotReady(object).Reason) {
+			return 2
+		}
+		switch NotReady(object).Type {
+		case clusterv1.ReadyCondition, clusterv1.AvailableCondition, clusterv1.DeletingCondition:
+			return 0
+		}
+		return 1
+	}
+	if order := priority(x) - priority(y); order != 0 || x.Kind != clustertree.MachineKind.Kind || y.Kind != clustertree.MachineKind.Kind {
+		return order
+	}
+	return NotReady(x).LastTransitionTime.Compare(NotReady(y).LastTransitionTime.Time)
+}
+
+// missingReferenceReasons report that a referenced object does not exist.
+var missingReferenceReasons = []string{clusterv1.ObjectDoesNotExistReason, clusterv1.ObjectDeletedReason}
+
+func isMissingReference(condition metav1.Condition) bool {
+	return IsAbnormal(condition) && slices.Contains(missingReferenceReasons, condition.Reason)
+}
+
+// rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.
+var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason, maintenancev1.NoWindowReason},
+	missingReferenceReasons...)
+
+func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
+	condition = a.evidence(object, condition)
+	_, refusal := RefusedRepair(a.Tree, object)
+	return Problem{
+		Object: object, Condition: condition,
+		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
+			hostNeedsAction(object, condition) || refusal != nil,
+		Replacement: replacementFor(a.Tree, object, condition),
+	}
+}
+
+// evidenceRules return the condition with the most information on a root cause. The first result decides. Given is the
+// condition by which the object is not ready, which may only summarize others.
+var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition{
+	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
+		return cmp.Or(setAside(object), hookOwners(object, given))
+	},
+	pauseOrDeletion,
+	func(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+		return cmp.Or(withoutEtcd(object), updateOf(object), chartProblem(object))
+	},
+	failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
+}
+
+func (a analysis) evidence(object clustertree.Object, given metav1.Condition) metav1.Condition {
+	for _, rule := range evidenceRules {
+		if condition := rule(a, object, given); condition != nil {
+			return *condition
+		}
+	}
+	return given
+}
+
+func pauseOrDeletion(_ analysis, _ clustertree.Object, given metav1.Condition) *metav1.Condition {
+	if given.Type == clusterv1.PausedCondition || given.Type == clusterv1.DeletingCondition {
+		return &given
+	}
+	return nil
+}
+
+// failedTopology comes before missing references, because the topology would create the missing objects.
+func failedTopology(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+	return cmp.Or(findCondition(object.Conditions, TopologyFailed), findCondition(object.Conditions, waitsForExtension))
+}
+
+// waitsForExtension reports whether a condition has the message of a runtime extension that blocks or fails.
+func waitsForExtension(c metav1.Condition) bool {
+	return c.Reason == runtimev1.LifecycleHookBlockingReason || c.Reason == runtimev1.ExtensionFailedReason ||
+		c.Reason == clusterv1.WaitingForBeforeDeleteHookReason
+}
+
+// failedWrite returns the condition that reports a webhook which does not answer, or explains why Machines lack the
+// objects that their owner creates.
+func failedWrite(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+	return findCondition(object.Conditions, func(c metav1.Condition) bool {
+		event := FailureEvent(a.Tree, object.GetUID(), c)
+		return event != nil && (event.Reason == clusterv1.WebhookUnavailableReason || slices.ContainsFunc(a.children(object), lacksObject))
+	})
+}
+
+func lacksObject(machine clustertree.Object) bool {
+	return machine.Kind == clustertree.MachineKind.Kind &&
+		slices.ContainsFunc(machine.Conditions, func(c metav1.Condition) bool { return c.Reason == clusterv1.ObjectDoesNotExistReason })
+}
+
+func missingReference(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+	for _, problem := range ActionFirst(problemsOf(a.Tree, object)) {
+		if isMissingReference(problem.Condition) {
+			return &problem.Condition
+		}
+	}
+	return nil
+}
+
+// failedHealthCheck also contains the reason why the owner has not replaced the Machine yet.
+func failedHealthCheck(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+	failed := withStatus(object, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse)
+	if failed == nil {
+		return nil
+	}
+	explained := *failed
+	if owner := withStatus(object, clusterv1.OwnerRemediatedCondition, metav1.ConditionFalse); owner != nil && owner.Message != "" {
+		explained.Message += fmt.Sprintf("; not replaced yet (%s): %s", owner.Reason, owner.Message)
+	}
+	return &explained
+}
+
+func specificProblem(a analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
+	list := ActionFirst(problemsOf(a.Tree, object))
+	if len(list) == 0 || !list[0].NeedsAction && (summaryConditions[list[0].Condition.Type] || !summaryConditions[given.Type]) {
+		return nil
+	}
+	return &list[0].Condition
+}
+
+func specificUnknown(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
+	if !summaryConditions[given.Type] {
+		return nil
+	}
+	return findCondition(object.Conditions, func(c metav1.Condition) bool {
+		return c.Status == metav1.ConditionUnknown && !summaryConditions[c.Type] && !negativePolarityConditions[c.Type] && !IsAboutAddons(c) && c.Message != ""
+	})
+}
+
+func findCondition(list []metav1.Condition, matches func(metav1.Condition) bool) *metav1.Condition {
+	if i := slices.IndexFunc(list, matches); i >= 0 {
+		return &list[i]
+	}
+	return nil
+}

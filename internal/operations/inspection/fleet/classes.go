@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fleet
+
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+)
+
+// Class describes a ClusterClass, and how far its last change has come.
+type Class struct {
+	Namespace string   `json:"namespace"`
+	Name      string   `json:"name"`
+	State     string   `json:"state"`
+	Tone      Tone     `json:"tone"`
+	Messages  []string `json:"messages,omitempty"`
+	// WaveSize and First are the annotations that limit a change.
+	WaveSize string `json:"waveSize,omitempty"`
+	First    string `json:"first,omitempty"`
+	// Each cluster that is not being deleted is in one of these lists, as "namespace/name".
+	Done     []string `json:"done,omitempty"`
+	Changing []string `json:"changing,omitempty"`
+	Waiting  []string `json:"waiting,omitempty"`
+	// Workers and Pools are names of classes of machines.
+	Workers []string         `json:"workers,omitempty"`
+	Pools   []string         `json:"pools,omitempty"`
+	Fields  []creation.Field `json:"fields,omitempty"`
+}
+
+// Classes returns all classes by "namespace/name".
+func (f *Fleet) Classes() map[string]Class {
+	all, clusters := map[string]Class{}, f.Summaries()
+	for key, class := range typedObjects[clusterv1.ClusterClass](f, classKind) {
+		all[key] = describeClass(class, clusters)
+	}
+	return all
+}
+
+func describeClass(class *clusterv1.ClusterClass, clusters map[string]Summary) Class {
+	c := Class{
+		Namespace: class.Namespace, Name: class.Name, State: diagnosis.ClassState(class), Tone: Good, Fields: creation.Fields(class, nil),
+		WaveSize: class.Annotations[waves.MaxChangingAnnotation], First: class.Annotations[waves.FirstAnnotation],
+	}
+	c.Workers, c.Pools = topology.WorkerClasses(class)
+	rollingOut := isTrue(class.Status.Conditions, clusterv1.RollingOutCondition)
+	if rollingOut {
+		c.Tone = Busy
+	}
+	for _, condition := range class.Status.Conditions {
+		if condition.Message != "" && condition.Type != clusterv1.ReconcilingCondition {
+			c.Messages = append(c.Messages, condition.Message)
+		}
+		if condition.Status == metav1.ConditionUnknown || condition.Status == metav1.ConditionFalse && diagnosis.IsAbnormal(condition) {
+			c.Tone = Bad
+		}
+	}
+	name := client.ObjectKeyFromObject(class).String()
+	for key, cluster := range clusters {
+		switch {
+		case cluster.Class != name, cluster.State == Deleting:
+		case !topology.IsCurrentRevision(class, cluster.revision):
+			c.Waiting = append(c.Waiting, key)
+		case cluster.doneRevision != "" && (cluster.doneRevision != cluster.revision || rollingOut && !cluster.available):
+			c.Changing = append(c.Changing, key)
+		default:
+			c.Done = append(c.Done, key)
+		}
+	}
+	for _, list := range [][]string{c.Done, c.Changing, c.Waiting} {
+		slices.Sort(list)
+	}
+	return c
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+// forVolumes comes before all advice to delete a Machine, which would wait too, and could not be taken back.
+func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
+	if c := cause.Condition; c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition ||
+		c.Reason == volumes.MovingReason {
+		return []Suggestion{advice("see the progress and the problems of the tasks:"),
+			run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
+	}
+	machine := diagnosis.HeldMachine(a.Tree, cause.Condition)
+	if machine == nil || diagnosis.AsksAboutUpdate(cause.Condition) {
+		return nil
+	}
+	namespace, host := operations.NamespaceFlag(machine.Namespace), a.Tree.HostOf(machine.Name)
+	steps := []Suggestion{advice("see the volumes of all Machines:"), run("slipway volume list %s%s", machine.Spec.ClusterName, namespace)}
+	switch message := cause.Condition.Message; {
+	case strings.Contains(message, string(volumes.UpdateInPlace)):
+		if obstacle := a.workerObstacle(machine); obstacle != "" {
+			steps = append(steps, advice("to keep the data, undo the change; no update in place is possible, because "+obstacle+":"), a.editSpec(cause.Object))
+		} else {
+			steps = append(steps, advice("keep the data with an update in place:"), a.setStrategy(cause.Object, inplace.Only))
+		}
+	case strings.Contains(message, string(volumes.RepairHost)) && host != "":
+		steps = append(steps, advice("to keep the data, switch the host on, or solve its findings:"), run("slipway host check %s%s", host, namespace))
+	}
+	steps = append(steps, a.moves(machine)...)
+	return append(steps, advice("if you do not need the data of Machine "+machine.Name+", or have a copy:"), discard(machine))
+}
+
+// maxOffered limits the commands for the claims of one Machine.
+const maxOffered = 5
+
+// moves offers a command only with a target that the change keeps. A rollout that waits creates none.
+func (a Advisor) moves(machine *clusterv1.Machine) []Suggestion {
+	if !volumes.Answers(machine) || !volumetasks.HasAgent(machine) {
+		return nil
+	}
+	steps := []Suggestion{advice("to move the data, with a short stop of its Pods:")}
+	hasTarget := slices.ContainsFunc(a.Tree.Machines, func(other clusterv1.Machine) bool {
+		return other.Name != machine.Name && machines.Available(&other) && (machines.IsControlPlane(machine) || !machines.IsControlPlane(&other)) &&
+			!conditions.HasStatus(other.Status.Conditions, clusterv1.UpToDateCondition, metav1.ConditionFalse)
+	})
+	for _, volume := range volumes.AtRisk(machine) {
+		if !volume.InUse() {
+			return nil
+		} else if len(steps) <= maxOffered {
+			steps = append(steps, Suggestion{Text: volumetasks.Command("move", machine.Namespace, machine.Spec.ClusterName, volume.Claim), Command: true})
+		}
+	}
+	if !hasTarget {
+		return []Suggestion{advice("to move the data to new Machines, set moveWithRollouts in a VolumePolicy; slipway volume move --help shows one")}
+	}
+	return steps
+}
+
+// withBackups offers the newest backups of a dead machine's volumes: after the ways to repair it, and before the ways that give the data up.
+func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Suggestion {
+	machine := cmp.Or(diagnosis.FailedMachine(a.Tree, cause), diagnosis.HeldMachine(a.Tree, cause.Condition))
+	if machine == nil || volumes.Answers(machine) {
+		return steps
+	}
+	var offers []Suggestion
+	for _, volume := range volumes.Guarded(machine) {
+		if note := volumes.NotesOf(machine).Claims[volume.Claim]; volume.InUse() && note.Backup != "" && len(offers) < 2*maxOffered {
+			command := volumetasks.Command("restore", machine.Namespace, machine.Spec.ClusterName, volume.Claim) + shell.Command(" --from %s --overwrite", note.Backup)
+			offers = append(offers, advice(fmt.Sprintf("if its disk is lost, restore %s from the newest backup, which is %s old; later writes are lost:",
+				volume.Claim, duration.HumanDuration(time.Since(note.Saved)))), Suggestion{Text: command, Command: true})
+		}
+	}
+	if at := slices.Index(steps, discard(machine)); at >= 0 {
+		return slices.Insert(steps, len(withoutIntroduction(steps[:at])), offers...)
+	}
+	return append(steps, offers...)
+}
+
+func discard(machine *clusterv1.Machine) Suggestion {
+	return Suggestion{Text: volumes.DiscardCommand(machine), Command: true}
+}
+
+// forDiscarded is for a failed Machine that waits for a spare Host. The claims of its volumes go only with it.
+func forDiscarded(machine *clusterv1.Machine) []Suggestion {
+	if !volumes.Discarded(machine) {
+		return nil
+	}
+	return []Suggestion{
+		advice("or delete the Machine now, so that its StatefulSets start elsewhere with empty volumes:"), deleteMachine(machine.Namespace, machine.Name),
+	}
+}
+
+// heldMachineOf returns a Machine of a control plane or MachineDeployment whose deletion needs consent; nil if there is none.
+func (a Advisor) heldMachineOf(object clustertree.Object) *clusterv1.Machine {
+	for i := range a.Tree.Machines {
+		machine := &a.Tree.Machines[i]
+		if !volumes.Held(machine) {
+			continue
+		}
+		owner := a.Tree.ControllerOf(clustertree.OfMachine(*machine))
+		if owner != nil && a.userManagedObject(*owner).String() == a.userManagedObject(object).String() {
+			return machine
+		}
+	}
+	return nil
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+)
+
+func (a Advisor) forWindow(cause diagnosis.Problem) []Suggestion {
+	namespace := operations.NamespaceFlag(cause.GetNamespace())
+	switch {
+	case cause.Kind == maintenancev1.MaintenancePolicyKind:
+		return []Suggestion{run("kubectl describe maintenancepolicy %s%s", cause.GetName(), namespace)}
+	case !cause.IsHeld() && !machines.AwaitsUpgrade(cause.Condition) || a.Tree.Cluster == nil:
+		return nil
+	}
+	return []Suggestion{
+		run("kubectl get maintenancepolicies%s", namespace),
+		advice("to start the work now, override the windows:"), {Text: windows.OverrideCommand(a.Tree.Cluster), Command: true},
+	}
+}
+
+// windowNotes name the window and the pending patch version of a Cluster.
+func (a Advisor) windowNotes(start clustertree.Object, e Explanation) (notes []string) {
+	if slices.ContainsFunc(start.Conditions, machines.AwaitsUpgrade) && a.Tree.Cluster != nil {
+		notes = append(notes, "Repairs and new workers wait for the rest of an upgrade. To continue it now: "+windows.OverrideCommand(a.Tree.Cluster))
+	}
+	if start.Kind != clusterv1.ClusterKind {
+		return notes
+	}
+	if !strings.Contains(e.RootCause, a.Tree.Window.Message) {
+		notes = append(notes, "Maintenance: "+a.Tree.Window.Message+".")
+	}
+	for _, policy := range a.Tree.Policies {
+		for _, patch := range policy.Status.Patches {
+			if patch.Cluster == start.GetName() && e.Ready {
+				notes = append(notes, fmt.Sprintf("Patch version %s is pending: %s", patch.Version, patch.Message))
+			}
+		}
+	}
+	return notes
+}
+
+// AwaitsWindow reports whether the root cause is a maintenance window that will open.
+func (e Explanation) AwaitsWindow() bool {
+	return len(e.Chain) > 0 && e.Chain[len(e.Chain)-1].Condition.Reason == maintenancev1.WaitingForWindowReason
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pivot
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+)
+
+func TestRolloutMustBePossible(t *testing.T) {
+	kind := clustertree.DockerMachineTemplateKind
+	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{kind.GroupVersion()})
+	mapper.Add(kind, meta.RESTScopeNamespace)
+	parse := func(format string, values ...any) *unstructured.Unstructured {
+		object := &unstructured.Unstructured{}
+		if err := yaml.Unmarshal(fmt.Appendf(nil, format, values...), object); err != nil {
+			t.Fatal(err)
+		}
+		return object
+	}
+	for annotation, want := range map[string]string{
+		"slipway.dev/update-strategy: InPlaceIfPossible": "<nil>",
+		"slipway.dev/update-strategy: InPlaceOnly":       "kubectl annotate kubeadmcontrolplane home --overwrite 'slipway.dev/update-strategy=InPlaceIfPossible'",
+		"slipway.dev/update-strategy: inplace":           "set it to Replace",
+		"cluster.x-k8s.io/paused: ''":                    "slipway rollout resume",
+	} {
+		w := newWorld(t)
+		template := parse("{apiVersion: %s, kind: %s, metadata: {namespace: default, name: t}, spec: {template: {spec: {}}}}", kind.GroupVersion(), kind.Kind)
+		w.DryRun, w.Source = true, fake.NewClientBuilder().WithScheme(runtime.NewScheme()).WithRESTMapper(mapper).WithObjects(template).Build()
+		controlPlane := parse(`{kind: KubeadmControlPlane, metadata: {name: home, annotations: {%s}},
+  spec: {machineTemplate: {spec: {infrastructureRef: {apiGroup: %s, kind: %s, name: t}}}}}`, annotation, kind.Group, kind.Kind)
+		d := &docker{anyProvider: anyProvider{Options: w.Options}}
+		_, err := d.provideSocket(t.Context(), clustertree.Tree{Cluster: w.cluster, ControlPlane: &contract.Object{Unstructured: controlPlane}})
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", annotation, err, want)
+		}
+	}
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package localvolumes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/volumedata"
+)
+
+// controllerTimeout is how long a task may stay without any report.
+const controllerTimeout = 30 * time.Second
+
+// ParseClaim returns NAMESPACE/NAME. A name alone is in the namespace default.
+func ParseClaim(text string) (string, error) {
+	namespace, name, qualified := strings.Cut(text, "/")
+	if !qualified {
+		namespace, name = metav1.NamespaceDefault, text
+	}
+	if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(name)) > 0 {
+		return "", operations.UsageErrorf("%.100q is no claim; write NAMESPACE/NAME, as slipway volume list shows it", text)
+	}
+	return namespace + "/" + name, nil
+}
+
+// OnlyCluster returns the name of the Cluster for a command without --cluster.
+func OnlyCluster(ctx context.Context, reader client.Reader, namespace string) (string, error) {
+	list := &clusterv1.ClusterList{}
+	if err := reader.List(ctx, list, client.InNamespace(namespace), client.Limit(2)); err != nil || len(list.Items) != 1 {
+		return "", cmp.Or(err, operations.UsageErrorf("name the cluster with --cluster; slipway get clusters shows them"))
+	}
+	return list.Items[0].Name, nil
+}
+
+// Tasks runs the VolumeTasks of a Cluster.
+type Tasks struct {
+	Client  client.Client
+	Cluster *clusterv1.Cluster
+	// Report gets the status of an open task several times a second.
+	Report func(storagev1.VolumeTaskStatus)
+}
+
+func (t Tasks) open(ctx context.Context, claim string) ([]storagev1.VolumeTask, error) {
+	if cause := snapshots.Suspended(t.Cluster); cause != "" {
+		return nil, fmt.Errorf("no task of a volume begins or ends while %s", cause)
+	}
+	list := &storagev1.VolumeTaskList{}
+	err := t.Client.List(ctx, list, client.InNamespace(t.Cluster.Namespace))
+	if meta.IsNoMatchError(err) {
+		return nil, errors.New("the management cluster has no VolumeTasks; update it to this version of Slipway")
+	}
+	return slices.DeleteFunc(list.Items, func(task storagev1.VolumeTask) bool {
+		return task.Spec.ClusterName != t.Cluster.Name || task.Spec.Claim != claim || volumetasks.RecordOf(&task).Step.Ended()
+	}), err
+}
+
+// Run returns the summary of a task. A command that is repeated after an interruption follows the first one's task.
+func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, error) {
+	open, err := t.open(ctx, spec.Claim)
+	if err != nil {
+		return "", err
+	}
+	task := volumetasks.New(t.Cluster, volumetasks.ByCommand, spec)
+	task.GenerateName = fmt.Sprintf("%.45s-%s-", t.Cluster.Name, strings.ToLower(string(spec.Action)))
+	if at := slices.IndexFunc(open, func(other storagev1.VolumeTask) bool {
+		return other.Spec == task.Spec && other.DeletionTimestamp == nil && maps.Equal(other.Labels, task.Labels) && spec.Action != storagev1.Backup
+	}); at >= 0 {
+		task = &open[at]
+	} else if err := t.Client.Create(ctx, task, operations.FieldOwner); err != nil {
+		return "", err
+	}
+	began := time.Now()
+	err = t.follow(ctx, task, func() bool {
+		return task.Status.Blocked || task.Status.Step == "" && time.Since(began) > controllerTimeout
+	})
+	switch step := volumetasks.RecordOf(task).Step; {
+	case apierrors.IsNotFound(err):
+		return "", errors.New("the task was canceled")
+	case err != nil:
+		return "", fmt.Errorf("%w; the task continues, unless you run: %s", err, volumetasks.Command("cancel", t.Cluster.Namespace, t.Cluster.Name, spec.Claim))
+	case step == volumetasks.Succeeded:
+		return task.Status.Message, nil
+	case step == volumetasks.Checking: // it must not begin later, when the user no longer expects it
+		problem := cmp.Or(task.Status.Message, "no controller has taken the task; check them with slipway status")
+		return "", errors.Join(errors.New(problem), client.IgnoreNotFound(t.Client.Delete(ctx, task)))
+	case step == volumetasks.Failed && !volumetasks.RecordOf(task).Switched:
+		return "", fmt.Errorf("%s. The data of the claim is unchanged", task.Status.Message)
+	}
+	return "", errors.New(task.Status.Message)
+}
+
+// follow outlasts a restart of the management cluster.
+func (t Tasks) follow(ctx context.Context, task *storagev1.VolumeTask, stuck func() bool) error {
+	answered := time.Now()
+	return wait.PollUntilContextCancel(ctx, 150*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+		current := &storagev1.VolumeTask{}
+		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(task), current); apierrors.IsNotFound(err) || err != nil && time.Since(answered) > 2*time.Minute {
+			return false, err
+		} else if err != nil {
+			return false, nil
+		}
+		*task, answered = *current, time.Now()
+		ended := volumetasks.Step(task.Status.Step).Ended() || stuck()
+		if !ended && task.Status.Step != "" {
+			t.Report(task.Status)
+		}
+		return ended, nil
+	})
+}
+
+// Cancel ends the open tasks of a claim, and returns a sentence for each.
+func (t Tasks) Cancel(ctx context.Context, claim string, revert bool) (results []string, err error) {
+	open, err := t.open(ctx, claim)
+	if err == nil && len(open) == 0 {
+		return []string{"No task works on the claim " + claim + "."}, nil
+	}
+	for i := range open {
+		if revert && volumetasks.RecordOf(&open[i]).Step != volumetasks.Checking {
+			err = cmp.Or(err, t.Client.Patch(ctx, &open[i], client.RawPatch(types.MergePatchType, []byte(`{"spec":{"revert":true}}`)), operations.FieldOwner))
+		} else {
+			err = cmp.Or(err, client.IgnoreNotFound(t.Client.Delete(ctx, &open[i])))
+		}
+	}
+	for i := 0; err == nil && i < len(open); i++ {
+		task, uid := &open[i], open[i].UID
+		err = client.IgnoreNotFound(t.follow(ctx, task, func() bool { return task.UID != uid }))
+		result := "the claim has its old data"
+		if record := volumetasks.RecordOf(task); record.Switched && (!revert || record.Step == volumetasks.Succeeded) {
+			result = "the claim has the new copy, and slipway volume list shows whether the old one is left"
+		} else if record.Switched {
+			result = record.Problem
+		}
+		results = append(results, fmt.Sprintf("VolumeTask %s has ended; %s.", task.Name, result))
+	}
+	return results, err
+}
+
+// Vacate moves all volumes off a Machine. One move can take several.
+func (t Tasks) Vacate(ctx context.Context, machine *clusterv1.Machine, allowOutage bool, moved func(summary string)) error {
+	for _, volume := range volumes.Guarded(machine) {
+		current := &clusterv1.Machine{}
+		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(machine), current); err != nil {
+			return err
+		}
+		if volume.InUse() && slices.Contains(volumes.Guarded(current), volume) {
+			summary, err := t.Run(ctx, storagev1.VolumeTaskSpec{Action: storagev1.Move, Claim: volume.Claim, AllowOutage: allowOutage})
+			if err != nil {
+				return fmt.Errorf("move %s: %w", volume.Claim, err)
+			}
+			moved(summary)
+		}
+	}
+	return nil
+}
+
+// Backups lists the backups of a cluster in a store, or else in that of its policy. reader is needed only without a store.
+func Backups(ctx context.Context, reader client.Reader, from *store.Store, cluster types.NamespacedName) (list []volumetasks.Backup, err error) {
+	if from != nil {
+		return volumedata.List(ctx, from, cluster, "")
+	}
+	_, list, err = volumedata.Find(ctx, reader, cluster, "")
+	return list, err
+}
