@@ -53,9 +53,8 @@ var leaves = map[string][]string{
 	"providers/cloudconfig":       {"system/shell", "model/bootstrap/ignition"},
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
-	"providers/docker/initkeys":   {"system/shell", "providers/cloudconfig"},
 	"providers/docker/operations": {
-		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy", "providers/docker/initkeys",
+		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy",
 	},
 	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "model/credentials/personal", "providers/cloudconfig"},
 }

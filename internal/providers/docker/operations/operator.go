@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/providers/docker/initkeys"
 )
 
 // Operator performs operations in a container engine.
@@ -21,7 +20,6 @@ type Operator struct {
 	engine  *containers.Connector
 	secrets client.Reader
 	stop    Stopper
-	keys    initkeys.Stock
 }
 
 // Stopper performs StopAPIServer.
@@ -53,7 +51,10 @@ func (o *Operator) operate(ctx context.Context, operation plan.Operation) error 
 func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(*containers.Client) error, error) {
 	switch operation := operation.(type) {
 	case CreateLoadBalancer:
-		return func(docker *containers.Client) error { return o.createLoadBalancer(ctx, docker, operation) }, nil
+		return func(docker *containers.Client) error {
+			_, err := docker.CreateLoadBalancer(ctx, operation.Spec)
+			return err
+		}, nil
 	case UpdateLoadBalancer:
 		return func(docker *containers.Client) error {
 			return docker.UpdateLoadBalancer(ctx, operation.Cluster, operation.Config)
@@ -104,15 +105,6 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 	}
 }
 
-// createLoadBalancer also begins to generate keys for a cluster without machines. Their time is that in which the first one boots.
-func (o *Operator) createLoadBalancer(ctx context.Context, docker *containers.Client, operation CreateLoadBalancer) error {
-	balancer, err := docker.CreateLoadBalancer(ctx, operation.Spec)
-	if err == nil && balancer.Running() && len(operation.Backends) == 0 {
-		go o.keys.Fill()
-	}
-	return err
-}
-
 // bootstrapData reads a machine's bootstrap data.
 func (o *Operator) bootstrapData(ctx context.Context, operation StartBootstrap) ([]byte, error) {
 	secret := &corev1.Secret{}
@@ -152,6 +144,6 @@ func (o *Operator) startBootstrap(ctx context.Context, docker *containers.Client
 		return err
 	}
 	steps = cloudconfig.WithKubeletRestart(cloudconfig.WithQuickStaticPods(cloudconfig.AdaptToContainers(steps)))
-	steps = o.keys.Supply(withIPv6(steps, machine), initkeys.Node{Name: node.Name(), Address: machine.Address})
+	steps = withIPv6(steps, machine)
 	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(cloudconfig.WithMirrorPodCheck(steps), operation.ProviderID), operation.Timeout)
 }
