@@ -11,6 +11,7 @@ import (
 	"errors"
 	"io"
 
+	digest "github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
