@@ -50,7 +50,16 @@ func (f fencingTransport) RoundTrip(request *http.Request) (*http.Response, erro
 		}
 		return nil, errNotOwned
 	}
-	fenced := request.Clone(request.Context())
+	ctx := request.Context()
+	if !owned.probe && ctx.Err() == nil {
+		// The server may still store a write whose client has left. So a cancelled reconcile waits for the answer, and keeps its shard until then.
+		sent, abandon := context.WithCancel(context.WithoutCancel(ctx))
+		defer abandon()
+		stop := context.AfterFunc(ctx, func() { time.AfterFunc(memberTimeout-renewDeadline, abandon) })
+		defer stop()
+		ctx = sent
+	}
+	fenced := request.Clone(ctx)
 	if fenced.Header.Get(authenticationv1.ImpersonateUserHeader) == "" {
 		fenced.Header.Set(authenticationv1.ImpersonateUserHeader, owned.manager.user.Username)
 		for _, group := range owned.manager.user.Groups {
@@ -61,16 +70,19 @@ func (f fencingTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	fenced.Header.Add(header, strconv.Itoa(owned.shard))
 	fenced.Header.Add(header, owned.assignment.String())
 	response, err := f.next.RoundTrip(fenced)
-	if err != nil || response.StatusCode != http.StatusForbidden {
+	if err != nil {
 		return response, err
 	}
 	body, err := io.ReadAll(response.Body)
 	_ = response.Body.Close() // ReadAll returns the error
+	if err != nil {
+		return nil, err
+	}
 	response.Body = io.NopCloser(bytes.NewReader(body))
-	if bytes.Contains(body, []byte(staleWriteMessage)) {
+	if response.StatusCode == http.StatusForbidden && bytes.Contains(body, []byte(staleWriteMessage)) {
 		owned.onStaleWrite()
 	}
-	return response, err
+	return response, nil
 }
 
 // readUser reads the identity of this process at the API server. Fenced writes impersonate it.

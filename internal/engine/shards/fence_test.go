@@ -7,9 +7,11 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -157,5 +159,44 @@ func TestShardForObject(t *testing.T) {
 	}
 	if _, known := forObject(t.Context(), reader, &controlplanev1.KubeadmControlPlane{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "alone"}}); known {
 		t.Error("an object without a cluster must have no shard")
+	}
+}
+
+// slowServer has admitted a write, and stores it when the channel is closed, even if the client has left.
+type slowServer chan struct{}
+
+func (stored slowServer) RoundTrip(request *http.Request) (*http.Response, error) {
+	select {
+	case <-stored:
+		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+	case <-request.Context().Done():
+		return nil, request.Context().Err()
+	}
+}
+
+func TestReleaseWaitsForSentWrite(t *testing.T) {
+	for _, answers := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			m, stored, shard := newTestManager(0), make(slowServer), []int{ForCluster(demo.Namespace, demo.Name)}
+			process, stop := context.WithCancel(t.Context())
+			reconcile, end, _ := m.Begin(process, demo)
+			go func() {
+				defer end()
+				_, _ = Fence(stored).RoundTrip(httptest.NewRequestWithContext(reconcile, http.MethodPatch, "/", nil)) // only its end matters
+			}()
+			synctest.Wait()
+			stop()
+			if len(m.releaseShards(t.Context(), shard)) > 0 {
+				t.Error("the shard is released while the server may still store a write")
+			}
+			if answers {
+				close(stored)
+			} else {
+				time.Sleep(memberTimeout - renewDeadline)
+			}
+			if len(m.releaseShards(t.Context(), shard)) == 0 {
+				t.Errorf("the shard is not released; the server has answered: %t", answers)
+			}
+		})
 	}
 }
