@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-project/slipway/test/programs"
 )
 
-// auditPolicy logs writes to the objects of clusters, the table of shards, and leases.
+// auditPolicy logs writes to the objects of clusters, the table of shards, and leases. Reads of the table show an update whose response was lost.
 const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
@@ -40,7 +40,8 @@ rules:
   - group: infrastructure.cluster.x-k8s.io
   - group: addons.cluster.x-k8s.io
 - level: RequestResponse
-  verbs: [update]
+  verbs: [get, update]
+  userGroups: ["system:serviceaccounts"]
   resources: [{group: "", resources: [configmaps], resourceNames: [slipway-controllers-shards]}]
 - level: Metadata
   verbs: [create]
@@ -131,8 +132,6 @@ func readAuditLog(t *testing.T, path string) (requests []auditEvent) {
 	if err := lines.Err(); err != nil {
 		t.Fatal(err)
 	}
-	// A response without a change has the resource version of an earlier write. The first response with a version is
-	// from the writer.
 	slices.SortStableFunc(requests, func(a, b auditEvent) int { return a.StageTimestamp.Compare(b.StageTimestamp.Time) })
 	return requests
 }
@@ -140,29 +139,46 @@ func readAuditLog(t *testing.T, path string) (requests []auditEvent) {
 // auditHistory has the writes of processes that share clusters.
 type auditHistory struct {
 	// credentialOf maps the name of a process in the table of shards to its credential.
-	credentialOf    map[string]string
-	shardTables     []auditEvent
-	writes          []auditEvent
+	credentialOf map[string]string
+	shardTables  []auditEvent
+	writes       []auditEvent
+	// unversioned are requests whose response has the version of an earlier write: they changed nothing, or removed the last finalizer.
+	unversioned     []auditEvent
 	createdMachines int
 	// refusedWrites counts stale writes that the server rejected.
 	refusedWrites int
 }
 
+// storedBefore reports whether the version of a response existed when its request arrived. The log may lack the writer of that version:
+// the server stores the write of a killed process, and has nobody to answer.
+func (r auditEvent) storedBefore(earlier []auditEvent) bool {
+	return slices.ContainsFunc(earlier, func(other auditEvent) bool {
+		return other.StageTimestamp.Before(&r.RequestReceivedTimestamp) && other.resourceVersion() >= r.resourceVersion()
+	})
+}
+
+// newAuditHistory takes the requests in the order of their responses.
 func newAuditHistory(requests []auditEvent, credentials map[string]bool) auditHistory {
 	h := auditHistory{credentialOf: map[string]string{}}
 	seen := map[string]bool{}
-	for _, one := range requests {
+	for i, one := range requests {
 		by, object := one.credentialID(), one.ResponseObject
+		version := string(object.UID) + object.ResourceVersion
 		switch {
 		case one.ObjectRef.Resource == "leases" && one.ResponseStatus.Code < 300:
 			h.credentialOf[strings.TrimPrefix(one.ObjectRef.Name, roleName+".")] = by
 		case one.ObjectRef.Name == shards.TableName(roleName) && one.ResponseStatus.Code < 300:
-			h.shardTables = append(h.shardTables, one)
+			if len(object.Data) > 0 && !seen[version] {
+				h.shardTables, seen[version] = append(h.shardTables, one), true
+			}
 		case one.ResponseStatus.Code == http.StatusForbidden && strings.Contains(one.ResponseStatus.Message, "another process looks after this cluster now"):
 			h.refusedWrites++
 		case one.ResponseStatus.Code < 300 && strings.HasSuffix(one.ObjectRef.APIGroup, "cluster.x-k8s.io") && one.resourceVersion() > 0:
-			version := string(object.UID) + object.ResourceVersion
-			if !seen[version] && credentials[by] {
+			switch {
+			case !credentials[by]:
+			case one.Verb != "create" && (seen[version] || one.storedBefore(requests[:i])):
+				h.unversioned = append(h.unversioned, one)
+			default:
 				h.writes = append(h.writes, one)
 				if one.Verb == "create" && object.Kind == "Machine" {
 					h.createdMachines++
@@ -183,22 +199,43 @@ func (h auditHistory) holder(table auditEvent, shard string) string {
 	return h.credentialOf[name]
 }
 
+// withoutShard returns the writes to clusters of other processes. The version selects the table; without an own version, the time does.
+func (h auditHistory) withoutShard() (found []auditEvent) {
+	check := func(write auditEvent, precedes, mayPrecede func(table auditEvent) bool) {
+		for i, table := range h.shardTables {
+			if mayPrecede(table) && !slices.ContainsFunc(h.shardTables[i+1:], precedes) && h.holder(table, write.shard()) == write.credentialID() {
+				return
+			}
+		}
+		found = append(found, write)
+	}
+	for _, write := range h.writes {
+		older := func(table auditEvent) bool { return table.resourceVersion() < write.resourceVersion() }
+		check(write, older, older)
+	}
+	for _, write := range h.unversioned {
+		check(write, func(table auditEvent) bool { return table.StageTimestamp.Before(&write.RequestReceivedTimestamp) },
+			func(table auditEvent) bool {
+				return table.RequestReceivedTimestamp.Before(&write.RequestReceivedTimestamp)
+			})
+	}
+	return found
+}
+
 // checkShardHolders fails for writes to clusters of other processes.
 func (h auditHistory) checkShardHolders(t *testing.T) {
 	t.Helper()
-	at, writers := 0, map[string]map[string]bool{}
+	for _, write := range h.withoutShard() {
+		t.Errorf("%s of %s at version %d, from %s to %s, is by a process that does not hold shard %s",
+			write.Verb, write.RequestURI, write.resourceVersion(), write.RequestReceivedTimestamp, write.StageTimestamp, write.shard())
+		for _, table := range h.shardTables {
+			holds := h.holder(table, write.shard()) == write.credentialID()
+			t.Logf("table %d of %s gives the shard to that process: %t", table.resourceVersion(), table.StageTimestamp, holds)
+		}
+	}
+	writers := map[string]map[string]bool{}
 	for _, write := range h.writes {
-		for at+1 < len(h.shardTables) && h.shardTables[at+1].resourceVersion() < write.resourceVersion() {
-			at++
-		}
 		by, shard := write.credentialID(), write.shard()
-		if len(h.shardTables) == 0 || h.shardTables[at].resourceVersion() > write.resourceVersion() || h.holder(h.shardTables[at], shard) != by {
-			t.Errorf("%s of %s %s at version %d is by a process that does not hold shard %s", write.Verb, write.ResponseObject.Kind, write.ResponseObject.Name, write.resourceVersion(), shard)
-			t.Logf("%s arrived at %s, and ended at %s", write.RequestURI, write.RequestReceivedTimestamp, write.StageTimestamp)
-			for _, table := range h.shardTables[at:min(at+2, len(h.shardTables))] {
-				t.Logf("table %d of %s gives the shard to that process: %t", table.resourceVersion(), table.StageTimestamp, h.holder(table, shard) == by)
-			}
-		}
 		if writers[shard] == nil {
 			writers[shard] = map[string]bool{}
 		}
