@@ -13,10 +13,18 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// findFreeAddress chooses the fixed address for a new container, if possible with some free ones following it. The caller holds
-// c.createMu until the container exists.
-func (c *Client) findFreeAddress(ctx context.Context, network Network, name string, following uint32) (netip.Addr, error) {
-	users, balancers, err := c.usedAddresses(ctx, network)
+// findFreeAddress chooses the fixed address for a new container. The caller holds c.createMu until the container exists.
+func (c *Client) findFreeAddress(ctx context.Context, network Network, name string, role Role) (netip.Addr, error) {
+	address, err := c.addressFor(ctx, network, Container{Name: name, Role: role})
+	if err == nil && !address.IsValid() {
+		err = fmt.Errorf("choose address of container %s: all addresses of network %s (%s) are in use: delete unused machines", name, network.Name, network.Subnet)
+	}
+	return address, err
+}
+
+// addressFor returns zero if the network is full or gone. A load balancer's address has free ones following it, if possible.
+func (c *Client) addressFor(ctx context.Context, network Network, wanted Container) (netip.Addr, error) {
+	users, balancers, err := c.usedAddresses(ctx, network, wanted.ID)
 	if err != nil {
 		return netip.Addr{}, err
 	}
@@ -25,14 +33,25 @@ func (c *Client) findFreeAddress(ctx context.Context, network Network, name stri
 			users[address] = "Services"
 		}
 	}
-	address, ok := chooseAddress(network.Subnet, name, users, following)
-	if !ok {
-		address, ok = chooseAddress(network.Subnet, name, users, 0)
-	}
-	if !ok {
-		return netip.Addr{}, fmt.Errorf("choose address of container %s: all addresses of network %s (%s) are in use: delete unused machines", name, network.Name, network.Subnet)
+	address, ok := chooseAddress(network.Subnet, wanted.Name, users, serviceAddressCount(network.Subnet))
+	if !ok || wanted.Role != RoleLoadBalancer {
+		address, _ = chooseAddress(network.Subnet, wanted.Name, users, 0)
 	}
 	return address, nil
+}
+
+// mustMove repeats the choice for a container that has not started, because c.createMu does not stop other processes. Of two containers
+// that were created at the same time, at least one sees the other here. The engine itself protects only the addresses of running ones.
+func (c *Client) mustMove(ctx context.Context, created Container) (bool, error) {
+	if !created.NeverStarted() {
+		return false, nil
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return false, err
+	}
+	address, err := c.addressFor(ctx, network, created)
+	return address != created.Address, err
 }
 
 // loadBalancerAddress returns the fixed address for a new load balancer: the cluster's endpoint if it is an address
@@ -41,9 +60,9 @@ func (c *Client) findFreeAddress(ctx context.Context, network Network, name stri
 func (c *Client) loadBalancerAddress(ctx context.Context, network Network, spec LoadBalancerSpec) (netip.Addr, error) {
 	endpoint := spec.Address
 	if !endpoint.IsValid() || !network.Subnet.Contains(endpoint) {
-		return c.findFreeAddress(ctx, network, c.LoadBalancerName(spec.Cluster), serviceAddressCount(network.Subnet))
+		return c.findFreeAddress(ctx, network, c.LoadBalancerName(spec.Cluster), RoleLoadBalancer)
 	}
-	users, _, err := c.usedAddresses(ctx, network)
+	users, _, err := c.usedAddresses(ctx, network, "")
 	if err != nil {
 		return netip.Addr{}, err
 	}
@@ -58,7 +77,7 @@ func (c *Client) loadBalancerAddress(ctx context.Context, network Network, spec 
 }
 
 // usedAddresses maps each address in use on our network to its user. Stopped containers keep their addresses.
-func (c *Client) usedAddresses(ctx context.Context, network Network) (users map[netip.Addr]string, balancers []netip.Addr, _ error) {
+func (c *Client) usedAddresses(ctx context.Context, network Network, exceptID string) (users map[netip.Addr]string, balancers []netip.Addr, _ error) {
 	users = map[netip.Addr]string{}
 	maps.Copy(users, network.addressUsers)
 	list, err := c.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: c.ownLabel()})
@@ -66,7 +85,7 @@ func (c *Client) usedAddresses(ctx context.Context, network Network) (users map[
 		return nil, nil, fmt.Errorf("list addresses in use: %w", err)
 	}
 	for _, item := range list.Items {
-		if address, err := netip.ParseAddr(item.Labels[LabelAddress]); err == nil {
+		if address, err := netip.ParseAddr(item.Labels[LabelAddress]); err == nil && item.ID != exceptID {
 			users[address] = "container " + containerName(item)
 			if item.Labels[LabelRole] == string(RoleLoadBalancer) {
 				balancers = append(balancers, address)
@@ -83,7 +102,7 @@ func (c *Client) ServiceAddresses(ctx context.Context, balancer netip.Addr) (add
 		if err != nil {
 			return err
 		}
-		users, _, err := c.usedAddresses(ctx, network)
+		users, _, err := c.usedAddresses(ctx, network, "")
 		addresses = serviceAddresses(network.Subnet, balancer, users)
 		return err
 	})

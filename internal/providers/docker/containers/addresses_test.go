@@ -49,7 +49,7 @@ func TestServiceAddressesStayFree(t *testing.T) {
 		t.Fatalf("got %v, %v", kept, err)
 	}
 	// With the same name, the search of another process starts at the load balancer.
-	next, err := engine.client(Options{}).findFreeAddress(t.Context(), Network{Subnet: balancer.Subnet}, balancer.Name, 0)
+	next, err := engine.client(Options{}).findFreeAddress(t.Context(), Network{Subnet: balancer.Subnet}, balancer.Name, RoleWorker)
 	if err != nil || next != kept[31].Next() {
 		t.Errorf("the next container gets %s, %v", next, err)
 	}
@@ -58,5 +58,40 @@ func TestServiceAddressesStayFree(t *testing.T) {
 	}
 	if got := serviceAddresses(balancer.Subnet, balancer.Subnet.Addr().Next(), nil); got != nil {
 		t.Errorf("in the engine's half: %v", got)
+	}
+}
+
+// reserveMeanwhile lets another process reserve a load balancer between the next choice of an address and the creation of its container.
+func (e *fakeEngine) reserveMeanwhile(address netip.Addr) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.fail = func(call string) (int, string) {
+		if call == "POST /containers/create" {
+			labels := map[string]string{LabelManagementCluster: "m1", LabelRole: string(RoleLoadBalancer), LabelAddress: address.String()}
+			e.containers["other"] = &fakeContainer{ID: "other", Name: "other", State: "created", Labels: labels}
+		}
+		return 0, ""
+	}
+}
+
+func TestNewContainerAvoidsAddressesReservedMeanwhile(t *testing.T) {
+	for name, create := range map[string]func(*Client) Container{
+		"load balancer": func(c *Client) Container { return mustCreateLoadBalancer(t, c, LoadBalancerSpec{}).Container },
+		"machine": func(c *Client) Container {
+			machine, err := c.CreateMachine(t.Context(), MachineSpec{Key: demo, Cluster: demo, Role: RoleWorker, Image: testImage})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return machine.Container
+		},
+	} {
+		wanted := create(newFakeEngine(t).client(Options{})).Address
+		for use, other := range map[string]netip.Addr{"endpoint": wanted, "Services": wanted.Prev()} {
+			engine := newFakeEngine(t)
+			engine.reserveMeanwhile(other)
+			if got := create(engine.client(Options{})); !got.Running() || got.Address == wanted {
+				t.Errorf("the %s is %s at %s; another cluster has %s for its %s", name, got.State, got.Address, wanted, use)
+			}
+		}
 	}
 }

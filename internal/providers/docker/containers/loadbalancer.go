@@ -28,6 +28,8 @@ type LoadBalancer struct {
 	ConfigDigest string
 	// TakenBy describes the container that has the load balancer's name but is not ours; else empty.
 	TakenBy string
+	// MustMove is true if the first start will choose another address, unless this one is the endpoint already.
+	MustMove bool
 }
 
 // LoadBalancer reads a cluster's load balancer.
@@ -69,5 +71,6 @@ func (c *Client) readLoadBalancer(ctx context.Context, cluster Key) (LoadBalance
 		proxies.AddNetwork(found.Subnet)
 		balancer.ConfigDigest = c.readLoadedConfig(ctx, found.ID).Digest
 	}
-	return balancer, nil
+	balancer.MustMove, err = c.mustMove(ctx, found)
+	return balancer, err
 }

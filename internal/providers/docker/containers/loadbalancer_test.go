@@ -139,27 +139,26 @@ func TestUnreadableConfigDigest(t *testing.T) {
 	}
 }
 
+// The process that has created the container may be killed at once, so another one must see the conflict.
 func TestTwoProcessesReserveOneAddress(t *testing.T) {
-	engine := newFakeEngine(t)
-	c, spec := engine.client(Options{}), LoadBalancerSpec{Cluster: demo, OwnerUID: "u", Image: testImage, ReserveOnly: true}
-	first, err := c.CreateLoadBalancer(t.Context(), spec)
-	if err := errors.Join(err, c.DeleteLoadBalancer(t.Context(), demo, "u")); err != nil {
-		t.Fatal(err)
+	reserve := LoadBalancerSpec{Cluster: demo, OwnerUID: "u", Image: testImage, ReserveOnly: true}
+	alone, err := newFakeEngine(t).client(Options{}).CreateLoadBalancer(t.Context(), reserve)
+	if err != nil || !alone.NeverStarted() || alone.MustMove {
+		t.Fatalf("without a conflict: %+v, %v", alone, err)
 	}
-	engine.mu.Lock()
-	engine.fail = func(call string) (int, string) {
-		if call == "POST /containers/create" {
-			labels := map[string]string{LabelManagementCluster: "m1", LabelAddress: first.Address.String()}
-			engine.containers["other"] = &fakeContainer{ID: "other", Name: "other", State: "created", Labels: labels}
+	for _, endpoint := range []netip.Addr{{}, alone.Address} {
+		engine := newFakeEngine(t)
+		engine.reserveMeanwhile(alone.Address)
+		if _, err := engine.client(Options{}).CreateLoadBalancer(t.Context(), reserve); err != nil {
+			t.Fatal(err)
 		}
-		return 0, ""
-	}
-	engine.mu.Unlock()
-	if _, err := c.CreateLoadBalancer(t.Context(), spec); err == nil {
-		t.Error("both have the address")
-	}
-	if next, err := c.CreateLoadBalancer(t.Context(), spec); err != nil || !next.NeverStarted() || next.Address == first.Address {
-		t.Errorf("the next attempt reserves %+v, %v", next, err)
+		next := engine.client(Options{})
+		if seen, err := next.LoadBalancer(t.Context(), demo); err != nil || !seen.MustMove {
+			t.Errorf("both have the address: %+v, %v", seen, err)
+		}
+		if got := mustCreateLoadBalancer(t, next, LoadBalancerSpec{Address: endpoint}); !got.Running() || got.Address == alone.Address != endpoint.IsValid() {
+			t.Errorf("with the endpoint %s, it is %s at %s", endpoint, got.State, got.Address)
+		}
 	}
 }
 

@@ -65,7 +65,7 @@ func (c *Client) CreateLoadBalancer(ctx context.Context, spec LoadBalancerSpec) 
 			}
 		}
 		if spec.ReserveOnly {
-			return c.confirmReservation(ctx, spec.Cluster)
+			return c.LoadBalancer(ctx, spec.Cluster)
 		}
 		err = c.callEngine(ctx, c.timeouts.write, func(ctx context.Context) error { return c.startNewLoadBalancer(ctx, id, spec) })
 		if err != nil {
@@ -76,26 +76,6 @@ func (c *Client) CreateLoadBalancer(ctx context.Context, spec LoadBalancerSpec) 
 		return found, err
 	}
 	return c.LoadBalancer(ctx, spec.Cluster)
-}
-
-// confirmReservation removes a new load balancer if another process has chosen the same address. The engine would notice that
-// only at the start, when the address is the cluster's endpoint and cannot change.
-func (c *Client) confirmReservation(ctx context.Context, cluster Key) (LoadBalancer, error) {
-	reserved, err := c.LoadBalancer(ctx, cluster)
-	if err != nil || !reserved.NeverStarted() {
-		return reserved, err
-	}
-	return reserved, c.callEngine(ctx, c.timeouts.write, func(ctx context.Context) error {
-		filter := c.ownLabel().Add("label", LabelAddress+"="+reserved.Address.String())
-		users, err := c.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filter})
-		if err != nil || len(users.Items) < 2 {
-			return err
-		}
-		if err := c.forceRemove(ctx, reserved.ID); err != nil {
-			return err
-		}
-		return fmt.Errorf("reserve address %s: another container took it at the same time; the next attempt chooses again", reserved.Address)
-	})
 }
 
 // PreflightLoadBalancer returns *policy.NotAllowedError, *policy.UnusableError or *MissingImageError if CreateLoadBalancer
@@ -126,7 +106,7 @@ func (c *Client) startNewLoadBalancer(ctx context.Context, id string, spec LoadB
 	if err := prepare(id); err != nil {
 		return err
 	}
-	return c.startCreated(ctx, id, func() (string, error) {
+	return c.startCreated(ctx, id, spec.Address, func() (string, error) {
 		id, err := c.createLoadBalancerContainer(ctx, spec)
 		if err != nil {
 			return "", err

@@ -139,7 +139,7 @@ func (c *Client) createMachineContainer(ctx context.Context, spec MachineSpec, i
 		return "", err
 	}
 	name := c.MachineName(spec.Key)
-	address, err := c.findFreeAddress(ctx, ownNetwork, name, 0)
+	address, err := c.findFreeAddress(ctx, ownNetwork, name, spec.Role)
 	if err != nil {
 		return "", err
 	}

@@ -3,9 +3,11 @@
 package containers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 
 	"github.com/moby/moby/client"
 )
@@ -13,9 +15,9 @@ import (
 // startCreated starts a container that has never run. It recreates the container if its address was taken or its
 // network removed in the meantime, or, without privileges, if the host refuses privileged containers. The client
 // remembers such a refusal, so it costs one attempt per process.
-func (c *Client) startCreated(ctx context.Context, id string, recreate func() (string, error)) error {
-	err := c.start(ctx, id)
-	if err == nil || (!isPrivilegeDenied(err) && !isAddressInUse(err) && !isNotFound(err)) {
+func (c *Client) startCreated(ctx context.Context, id string, endpoint netip.Addr, recreate func() (string, error)) error {
+	err := c.startAtOwnAddress(ctx, id, endpoint)
+	if err == nil || (!isPrivilegeDenied(err) && !errors.Is(err, errAddressTaken) && !isAddressInUse(err) && !isNotFound(err)) {
 		return err
 	}
 	// If the container exists, its network was not found.
@@ -37,6 +39,22 @@ func (c *Client) startCreated(ctx context.Context, id string, recreate func() (s
 	if id, err = recreate(); err != nil {
 		return err
 	}
+	return c.startAtOwnAddress(ctx, id, endpoint)
+}
+
+var errAddressTaken = errors.New("the free addresses have changed since its creation; the next attempt chooses again")
+
+// startAtOwnAddress lets only a load balancer at its cluster's endpoint keep a disputed address, because an endpoint cannot change.
+func (c *Client) startAtOwnAddress(ctx context.Context, id string, endpoint netip.Addr) error {
+	inspected, err := c.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if err != nil {
+		return err
+	}
+	if created := c.toContainer(inspected.Container); created.Address != endpoint {
+		if moves, err := c.mustMove(ctx, created); err != nil || moves {
+			return cmp.Or(err, errAddressTaken)
+		}
+	}
 	return c.start(ctx, id)
 }
 
@@ -45,7 +63,7 @@ func (c *Client) startNewMachine(ctx context.Context, id string, spec MachineSpe
 	if err := c.writeNodeProxy(ctx, id, spec); err != nil {
 		return err
 	}
-	return c.startCreated(ctx, id, func() (string, error) {
+	return c.startCreated(ctx, id, netip.Addr{}, func() (string, error) {
 		id, err := c.createMachineContainer(ctx, spec, image)
 		if err != nil {
 			return "", err

@@ -35,7 +35,7 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 	endpointFirst := hasDefaultBalancer(s) && s.DockerCluster.Spec.ControlPlaneEndpoint == (infrav1.APIEndpoint{}) &&
 		s.Cluster.Spec.ControlPlaneEndpoint.Host == ""
 	switch {
-	case endpointFirst && isReserved(s):
+	case endpointFirst && isReserved(s) && !s.balancer.MustMove:
 		return planEndpoint(s)
 	case !s.ownsBalancer || s.balancer.NeverStarted():
 		// CreateLoadBalancer reports the owner of a name that is taken.
