@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
@@ -40,7 +41,7 @@ func newTestEnv(t *testing.T) testEnv {
 	e.Must(errors.Join(engine.Add(e.Engine, Controller()), engine.Add(e.Engine, clusterresourceset.BindingController())))
 	e.Start()
 	e.Create(new(readyNode("a", "10.0.0.1")))
-	e.createSet("network", network.Manifest())
+	e.createSet("network", "ApplyOnce", network.Manifest())
 	e.createCluster()
 	return e
 }
@@ -51,11 +52,11 @@ func (e testEnv) createCluster() {
 	e.Must(e.Client.Status().Update(e.Context(), e.cluster))
 }
 
-func (e testEnv) createSet(name, text string) {
+func (e testEnv) createSet(name, strategy, text string) {
 	named := metav1.ObjectMeta{Namespace: "default", Name: name}
 	e.Create(&corev1.ConfigMap{ObjectMeta: named, Data: map[string]string{"a": text}})
 	e.Create(&addonsv1.ClusterResourceSet{ObjectMeta: named, Spec: addonsv1.ClusterResourceSetSpec{
-		Strategy: "ApplyOnce", ClusterSelector: metav1.LabelSelector{MatchLabels: demo().Labels}, Resources: []addonsv1.ResourceRef{{Kind: "ConfigMap", Name: name}},
+		Strategy: strategy, ClusterSelector: metav1.LabelSelector{MatchLabels: demo().Labels}, Resources: []addonsv1.ResourceRef{{Kind: "ConfigMap", Name: name}},
 	}})
 }
 
@@ -118,6 +119,7 @@ func TestLifeOfAddons(t *testing.T) {
 	e.await(addons.Installed, addons.Metrics)
 	e.expect(true, ours(addons.Policies, "DaemonSet"), network.PoliciesFlag)
 	e.expect(true, pool(nil, nil)[0], "10.0.0.200-10.0.0.220")
+	e.applyNetworkAgain()
 	e.damage()
 	e.move()
 	e.restore()
@@ -133,6 +135,23 @@ func TestLifeOfAddons(t *testing.T) {
 	e.expect(false, ours(addons.Storage, "StorageClass"), "")
 	e.expect(true, ours(addons.Storage, "Namespace"), "phase:Active")
 	e.expect(true, ours(addons.Metrics, "APIService"), "name:theirs")
+}
+
+// applyNetworkAgain does what a set with the strategy Reconcile also does after a restore, or with a new ConfigMap.
+func (e testEnv) applyNetworkAgain() {
+	e.createSet(network.ConfigMapName, "Reconcile", network.Manifest())
+	eventually.NoProblem(e, "the set is applied", func() string {
+		binding := &addonsv1.ClusterResourceSetBinding{}
+		e.Get("demo", binding)
+		for _, set := range binding.Spec.Bindings {
+			if set.ClusterResourceSetName == network.ConfigMapName && len(set.Resources) == 1 && ptr.Deref(set.Resources[0].Applied, false) {
+				return ""
+			}
+		}
+		return fmt.Sprint(binding.Spec, binding.Annotations)
+	})
+	e.expect(true, ours(addons.Policies, "ClusterRole"), "networkpolicies")
+	e.expect(true, ours(addons.Policies, "DaemonSet"), network.PoliciesImage)
 }
 
 func (e testEnv) damage() {
@@ -220,7 +239,7 @@ spec: {group: metrics.k8s.io, version: v1beta1, groupPriorityMinimum: 100, versi
 	e.expect(false, ours(addons.Metrics, "Deployment"), "")
 	e.Must(e.Client.Delete(e.Context(), theirs))
 	e.await(addons.Installed, addons.Metrics)
-	e.createSet("metrics", text)
+	e.createSet("metrics", "ApplyOnce", text)
 	e.await(addons.Aside, addons.Metrics)
 }
 

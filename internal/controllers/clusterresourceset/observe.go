@@ -54,6 +54,8 @@ type Lookup struct {
 	Exists bool
 	// Yields is true for an object of Slipway's add-ons that the user's copy replaces, also with the strategy ApplyOnce.
 	Yields bool
+	// Addon is the add-on that writes the object, if any, at its ResourceVersion.
+	Addon, ResourceVersion string
 	// Namespaced objects without a namespace are created in "default".
 	Namespaced bool
 	// UnknownKind is true if the workload cluster does not serve the kind (yet).
@@ -182,6 +184,7 @@ func lookUpObject(ctx context.Context, workload client.Client, object *unstructu
 	switch {
 	case err == nil:
 		lookup.Exists, lookup.Yields = true, addons.Yields(object.GetKind(), existing)
+		lookup.Addon, lookup.ResourceVersion = existing.Labels[addons.Label], existing.ResourceVersion
 	case !apierrors.IsNotFound(err):
 		return Lookup{}, fmt.Errorf("read %s %s: %w", object.GetKind(), object.GetName(), err)
 	}

@@ -12,6 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -112,6 +115,7 @@ func findConflict(s bindingState, r resource) (found conflict, ok bool) {
 func workloadWrites(s bindingState, r resource) (actions []plan.Action, unserved []string) {
 	cluster := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: s.Cluster.Name}
 	reason := "ClusterResourceSet " + r.set.Name + " names " + resourceID(r.ref)
+	isNetwork := r.ref == addonsv1.ResourceRef{Kind: "ConfigMap", Name: network.ConfigMapName}
 	for i, lookup := range s.Lookups[resourceID(r.ref)] {
 		object := r.content.Objects[i]
 		switch {
@@ -119,7 +123,12 @@ func workloadWrites(s bindingState, r resource) (actions []plan.Action, unserved
 			if kind := object.GetKind() + " in " + object.GetAPIVersion(); !slices.Contains(unserved, kind) {
 				unserved = append(unserved, kind)
 			}
+		case isNetwork && lookup.Addon == addons.Policies: // the plain manifest would take the rights that the agent needs for policies
 		case reconciles(r.set), lookup.Yields:
+			if isNetwork { // the add-on may take the object over at any time
+				object = object.DeepCopy()
+				object.SetResourceVersion(lookup.ResourceVersion)
+			}
 			actions = append(actions, plan.Apply{Object: withNamespace(object, lookup), MayCreate: true, Cluster: cluster, Reason: reason})
 		case !lookup.Exists:
 			actions = append(actions, plan.Create{Object: withNamespace(object, lookup), Cluster: cluster, Reason: reason})
