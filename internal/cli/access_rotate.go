@@ -52,9 +52,6 @@ During a rotation the command starts no other one, so you can run it again to wa
   slipway rotate authorities demo --dry-run`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			if flags.wait < 0 {
-				return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
-			}
 			return t.rotateAuthorities(command.Context(), flags, arguments[0])
 		},
 		ValidArgsFunction: t.completeClusters(&flags.target),
@@ -62,8 +59,7 @@ During a rotation the command starts no other one, so you can run it again to wa
 	flags.target.addFlags(command)
 	f := command.Flags()
 	f.BoolVar(&flags.dryRun, "dry-run", false, "check the cluster and print the steps without starting them")
-	f.DurationVar(&flags.wait, "wait", 0, "wait until the old authorities are dropped, at most for this time, such as --wait=30m")
-	f.Lookup("wait").NoOptDefVal = defaultRotationWait.String()
+	addWaitFlag(command, &flags.wait, 0, defaultRotationWait, "wait until the old authorities are dropped")
 	return command
 }
 

@@ -32,7 +32,7 @@ With --output-file, that file works until Ctrl-C. A cluster without a jump host 
 			if dash := command.ArgsLenAtDash(); dash >= 0 {
 				arguments = arguments[:max(0, len(arguments)-(command.Flags().NArg()-dash))]
 			}
-			return oneName("cluster")(command, arguments)
+			return withDashHint(oneName("cluster")(command, arguments), arguments)
 		},
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if (file == "") == (len(arguments) == 1) {
@@ -42,9 +42,20 @@ With --output-file, that file works until Ctrl-C. A cluster without a jump host 
 		},
 		ValidArgsFunction: t.completeClusters(&target),
 	}
+	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
+		return withDashHint(flagError(command, err), command.Flags().Args())
+	})
 	target.addFlags(command)
 	command.Flags().StringVar(&file, "output-file", "", "write the kubeconfig to this file, readable only by you, and wait")
 	return command
+}
+
+// withDashHint is for words after the cluster's name, which probably are a command.
+func withDashHint(err error, arguments []string) error {
+	if err == nil || len(arguments) < 2 {
+		return err
+	}
+	return withHint(err, "Put -- before a command and its flags, as in: slipway tunnel prod -- kubectl get pods -A")
 }
 
 func (t *tool) tunnel(ctx context.Context, target targetFlags, name, file string, argv []string) error {

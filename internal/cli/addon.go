@@ -60,8 +60,6 @@ func (t *tool) changeAddonsCommand(enable bool, command *cobra.Command) *cobra.C
 		switch {
 		case len(arguments) == 0:
 			err = oneName("cluster")(command, arguments)
-		case flags.timeout <= 0:
-			err = operations.UsageErrorf("--timeout must be positive: %s", flags.timeout)
 		case len(arguments) > 1:
 			flags.change.Names, err = equipment.ParseNames(strings.Join(arguments[1:], ","), addons.All)
 		case !enable:
@@ -79,7 +77,7 @@ func (t *tool) changeAddonsCommand(enable bool, command *cobra.Command) *cobra.C
 		return t.completeClusters(&flags.target)(command, arguments, begun)
 	}
 	flags.target.addFlags(command)
-	command.Flags().DurationVar(&flags.timeout, "timeout", defaultWaitTimeout, "time to wait for the images on the nodes, and for the add-ons")
+	addTimeoutFlag(command, &flags.timeout, defaultWaitTimeout, positiveOnly, "time to wait for the images on the nodes, and for the add-ons")
 	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "check the change and print its losses, without making it")
 	if enable {
 		command.Flags().BoolVarP(&flags.yes, "yes", "y", false, "do not ask on a terminal before a Service loses its address")

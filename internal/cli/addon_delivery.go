@@ -43,13 +43,10 @@ type deliveryCall struct {
 func (t *tool) deliveryCommand(command *cobra.Command, run func(context.Context, deliveryCall) error) *cobra.Command {
 	var flags deliveryFlags
 	t.addClusterFlag(command, &flags, "name of the cluster")
-	command.Flags().DurationVar(&flags.timeout, "timeout", 20*time.Minute, "how long to wait for the machines; 0 does not wait")
+	addTimeoutFlag(command, &flags.timeout, 20*time.Minute, zeroAllowed, "how long to wait for the machines; 0 does not wait")
 	command.RunE = func(command *cobra.Command, arguments []string) error {
 		if flags.cluster == "" {
 			return operations.UsageErrorf("%s needs --cluster NAME", command.CommandPath())
-		}
-		if flags.timeout < 0 {
-			return operations.UsageErrorf("--timeout must not be negative: %s", flags.timeout)
 		}
 		m, cluster, err := t.findCluster(command.Context(), flags.target, flags.cluster, destructiveUse)
 		if err != nil {

@@ -410,9 +410,7 @@ func (t *tool) runBackupSchedule(ctx context.Context, home string, log logr.Logg
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		ticker := time.NewTicker(scheduleCheckInterval)
-		defer ticker.Stop()
-		for {
+		for ; ctx.Err() == nil; operations.Sleep(ctx, scheduleCheckInterval) {
 			state, done, err := backups.RunScheduled(ctx, home, t.wiring.Version, t.now())
 			switch {
 			case ctx.Err() != nil:
@@ -421,11 +419,6 @@ func (t *tool) runBackupSchedule(ctx context.Context, home string, log logr.Logg
 				log.Error(err, "back up the management cluster")
 			case done:
 				log.Info("backed up the management cluster", "file", state.Result.Last, "size", state.Result.LastSize, "warning", state.Result.Warning)
-			}
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
 			}
 		}
 	})

@@ -158,7 +158,7 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.StringVar(&flags.request.Addresses, "load-balancer-addresses", "", addressesHelp)
 	f.BoolVar(&flags.request.HealthChecks, "health-checks", true, "replace unhealthy machines automatically")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; with --dry-run=server, the management cluster validates them")
-	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
+	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until all nodes are Ready")
 	f.Var(&flags.registries, "registries", "mirrors, CA certificates and credentials of registries, as for slipway registries set")
 	flags.class.addFlags(command)
 	workers := f.Lookup("workers")
@@ -182,11 +182,6 @@ func (v workersValue) Set(text string) error {
 	return nil
 }
 
-func addWaitFlag(command *cobra.Command, wait *time.Duration, help string) {
-	command.Flags().DurationVar(wait, "wait", 0, help+" or the timeout expires, such as --wait=5m")
-	command.Flags().Lookup("wait").NoOptDefVal = defaultWaitTimeout.String()
-}
-
 func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	spec, err := flags.request.Validate()
 	if err == nil {
@@ -194,9 +189,6 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	}
 	if err != nil {
 		return err
-	}
-	if flags.wait < 0 {
-		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	}
 	if flags.dryRun && !flags.onServer {
 		spec.WithResourceSet = spec.HasDefaultNetwork()

@@ -47,13 +47,10 @@ change them with slipway apply.`
 	flags.addFileFlags(command.Flags())
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
 	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "validate the objects in the management cluster without creating them")
-	addWaitFlag(command, &flags.wait, "wait until all nodes of the Clusters in the files are Ready")
+	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until all nodes of the Clusters in the files are Ready")
 }
 
 func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesFlags) error {
-	if flags.wait < 0 {
-		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
-	}
 	objects, remarks, err := flags.read(in)
 	if err != nil {
 		return err

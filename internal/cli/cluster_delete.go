@@ -48,9 +48,6 @@ refused. --interactive prints the same list, and deletes the cluster only if you
   slipway delete cluster demo --wait=5m`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			if wait < 0 {
-				return operations.UsageErrorf("--wait must not be negative: %s", wait)
-			}
 			if dryRun || interactive {
 				return t.previewDeletion(command.Context(), flags, arguments[0], dryRun, wait)
 			}
@@ -59,7 +56,7 @@ refused. --interactive prints the same list, and deletes the cluster only if you
 		ValidArgsFunction: t.completeClusters(&flags),
 	}
 	flags.addFlags(command)
-	addWaitFlag(command, &wait, "wait until all objects are deleted")
+	addWaitFlag(command, &wait, 0, defaultWaitTimeout, "wait until all objects are deleted")
 	command.Flags().BoolVar(&dryRun, "dry-run", false, "list the data that would be deleted, and change nothing")
 	command.Flags().BoolVarP(&interactive, "interactive", "i", false, "list the data that would be deleted, and ask for confirmation")
 	return command
@@ -154,7 +151,6 @@ func (t *tool) startDeletion(ctx context.Context, m *managementCluster, cluster 
 		return nil
 	}
 	probe := m.newLivenessProbe("deletion", key, t.now)
-	defer probe.ticker.Stop()
 	limit, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	if err := t.waitForDeletion(ctx, limit, watched, probe, cluster, wait, p); err != nil {
@@ -188,24 +184,11 @@ func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, 
 		return err
 	}
 	for {
-		select {
-		case <-limit.Done():
-			p.failed()
-			if lost := probe.connectionLost(); lost != nil && ctx.Err() == nil {
-				return lost
-			}
-			return deletionTimeoutError(ctx, key, wait, last)
-		case <-probe.ticker.C:
-			if err := probe.probe(limit, p); err != nil {
-				p.failed()
-				return err
-			}
-			continue
-		case <-w.changed:
-		}
-		current, err := w.read(ctx)
+		current, err := w.next(limit, probe, p, 0)
 		if err != nil {
-			p.failed()
+			if p.failed(); errors.Is(err, limit.Err()) {
+				return deletionTimeoutError(ctx, key, wait, last)
+			}
 			return err
 		}
 		for _, gone := range deletion.Gone(last, current) {

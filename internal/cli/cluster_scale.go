@@ -27,7 +27,7 @@ func (flags *scaleFlags) addFlags(command *cobra.Command) {
 	flags.target.addFlags(command)
 	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "show the machines that would be created or deleted, and change nothing")
 	command.Flags().BoolVar(&flags.force, "force", false, "also scale beyond the free Hosts, or beyond the limits of an autoscaler")
-	addWaitFlag(command, &flags.wait, "wait until the machines are available or deleted")
+	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until the machines are available or deleted")
 }
 
 const scaleHelp = `
@@ -110,9 +110,6 @@ func (t *tool) scaleClusterCommand() *cobra.Command {
 }
 
 func (t *tool) scale(ctx context.Context, m *managementCluster, key client.ObjectKey, request scaling.Request, flags scaleFlags) error {
-	if flags.wait < 0 {
-		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
-	}
 	request.Force = flags.force
 	planner := t.newPlanner(m, planFlags{target: flags.target, timeout: 30 * time.Second})
 	scaled, forecast, err := scaling.Scaler{Planner: planner, ReadTree: m.treeReader(key), DryRun: flags.dryRun}.Run(ctx, request)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -51,9 +50,6 @@ higher number to add clusters; it does not change existing ones. --delete delete
 			if err := flags.validateName(); err != nil {
 				return err
 			}
-			if flags.wait < 0 {
-				return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
-			}
 			if flags.remove {
 				return t.deleteFleet(command.Context(), flags)
 			}
@@ -69,8 +65,7 @@ higher number to add clusters; it does not change existing ones. --delete delete
 	f.IntVar(&flags.machines, "machines-per-cluster", 4, "number of machines of each cluster, including the control plane")
 	f.IntVar(&flags.controlPlanes, "control-plane-machine-count", 1, "number of control-plane machines of each cluster: 1, 3, 5 or 7")
 	f.BoolVar(&flags.remove, "delete", false, "delete the fleet")
-	addWaitFlag(command, &flags.wait, "wait until all clusters are Available or deleted")
-	f.Lookup("wait").NoOptDefVal = defaultFleetWaitTimeout.String()
+	addWaitFlag(command, &flags.wait, 0, defaultFleetWaitTimeout, "wait until all clusters are Available or deleted")
 	return command
 }
 
@@ -94,7 +89,7 @@ func (f fleetFlags) validate() (creation.Spec, error) {
 	return creation.Request{
 		Namespace: f.name, Name: simulatedfleet.ClusterName(f.name, 1), Version: f.version,
 		ControlPlanes: f.controlPlanes, Workers: f.machines - f.controlPlanes,
-		PodCIDR: "10.128.0.0/9", ServiceCIDR: creation.DefaultServiceCIDR, Provider: creation.ProviderMemory,
+		PodCIDR: "10.128.0.0/9", ServiceCIDR: creation.DefaultServiceCIDR, Provider: creation.ProviderMemory, HealthChecks: true,
 	}.Validate()
 }
 
@@ -129,13 +124,8 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 	if err != nil {
 		return err
 	}
-	watcher, err := client.NewWithWatch(m.config, client.Options{Scheme: m.client.Scheme(), Mapper: m.client.RESTMapper()})
-	if err != nil {
-		return err
-	}
 	p, began := newProgress(t.err, t.now), t.now()
 	fleet := flags.fleet(m, p)
-	fleet.Watch = watcher.Watch
 	p.start(fmt.Sprintf("Creating %s of %s each", phrase.Plural(flags.clusters, "cluster"), phrase.Plural(flags.machines, "machine")))
 	if err := fleet.Create(ctx, manifests); err != nil {
 		p.failed()

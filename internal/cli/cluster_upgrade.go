@@ -88,8 +88,7 @@ directly to the last version.`,
 	f.Lookup("in-place").NoOptDefVal = "only"
 	_ = command.RegisterFlagCompletionFunc("in-place", cobra.FixedCompletions([]string{"only", "if-possible", "never"}, cobra.ShellCompDirectiveNoFileComp))
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the changes without writing them")
-	f.DurationVar(&flags.wait, "wait", 0, "also wait for the workers, at most for this time in total, such as --wait=30m")
-	f.Lookup("wait").NoOptDefVal = upgrade.DefaultWait.String()
+	addWaitFlag(command, &flags.wait, 0, upgrade.DefaultWait, "wait until the workers are upgraded too")
 	_ = command.RegisterFlagCompletionFunc("to", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		versions, _ := catalog.Versions("")
 		return versions, cobra.ShellCompDirectiveNoFileComp
@@ -110,8 +109,6 @@ func (flags *upgradeFlags) validate(printed bool) error {
 		return err
 	}
 	switch {
-	case flags.wait < 0:
-		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	case printed && !flags.dryRun:
 		return operations.UsageErrorf("-o requires --dry-run")
 	case flags.request.ControlPlaneOnly && flags.request.WorkersTemplate != "":

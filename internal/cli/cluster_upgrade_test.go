@@ -384,7 +384,7 @@ func TestUpgradeRefusals(t *testing.T) {
 		fmt.Fprintf(&out, "%s:\n  %s\n", test.name, err)
 	}
 	for _, flags := range []upgradeFlags{
-		{}, {request: upgrade.Request{Version: "1.37"}}, {request: upgrade.Request{Version: "v1.37.1"}, wait: -1},
+		{}, {request: upgrade.Request{Version: "1.37"}},
 		{request: upgrade.Request{Version: "v1.37.1", ControlPlaneOnly: true, WorkersTemplate: "a"}}, {request: upgrade.Request{Version: "v1.37.1"}, output: formatJSON},
 	} {
 		err := flags.validate(flags.output != formatTable)

@@ -72,28 +72,21 @@ Name an object as for kubectl: cluster demo, or cluster/demo. Commands use the m
 	root.SetFlagErrorFunc(flagError)
 	root.Version = t.wiring.Version
 	root.SetVersionTemplate("{{.Version}}\n")
-	const clusters, management = "clusters", "management"
-	root.AddGroup(&cobra.Group{ID: clusters, Title: "Clusters:"}, &cobra.Group{ID: management, Title: "Management cluster and node images:"})
-	for id, commands := range map[string][]*cobra.Command{
-		clusters: {
-			t.maintenanceCommand(),
-			t.applyCommand(), t.scaleCommand(),
-			t.logsCommand(), t.tunnelCommand(), t.supportBundleCommand(),
-			t.volumeCommand(), t.checkCommand(), t.repairCommand(),
-			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
-			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(), t.addonsCommand(), t.registriesCommand(),
-		},
-		management: {
-			t.upCommand(), t.downCommand(), t.resetCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),
-			t.controllersCommand(), t.pivotCommand(), t.adoptCommand(), t.providerCommand(), t.imageCommand(), t.simulateCommand(),
-		},
-		"": {t.versionCommand(), t.completionCommand()},
-	} {
+	group := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
 		for _, command := range commands {
-			command.GroupID = id
-			root.AddCommand(command)
+			command.GroupID = title
 		}
+		root.AddCommand(commands...)
 	}
+	group("Everyday commands", t.upCommand(), t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.applyCommand(),
+		t.scaleCommand(), t.upgradeCommand(), t.deleteCommand(), t.uiCommand())
+	group("Clusters, hosts and images", t.addonsCommand(), t.classCommand(), t.hostCommand(), t.imageCommand(), t.maintenanceCommand(),
+		t.registriesCommand(), t.rolloutCommand(), t.rotateCommand(), t.tunnelCommand(), t.volumeCommand())
+	group("Diagnosis and recovery", t.checkCommand(), t.logsCommand(), t.recoverCommand(), t.repairCommand(), t.snapshotCommand(), t.supportBundleCommand())
+	group("Management cluster", t.downCommand(), t.resetCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(),
+		t.restoreCommand(), t.controllersCommand(), t.moveCommand(), t.pivotCommand(), t.adoptCommand(), t.providerCommand(), t.simulateCommand())
+	root.AddCommand(t.versionCommand(), t.completionCommand())
 	return root
 }
 

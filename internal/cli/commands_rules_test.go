@@ -225,3 +225,22 @@ func TestRootHelpHasSearchedWords(t *testing.T) {
 		}
 	}
 }
+
+func TestRootHelpStartsWithEverydayCommands(t *testing.T) {
+	help := Commands(Wiring{}).UsageString()
+	for _, name := range []string{"up", "create", "get", "why"} {
+		if at := strings.Index(help, "\n  "+name+" "); at < 0 || at > strings.Index(help, "\n  addons ") {
+			t.Errorf("%s is not before addons:\n%s", name, help)
+		}
+	}
+}
+
+func TestTunnelSuggestsDashes(t *testing.T) {
+	for line, want := range map[string]bool{
+		"a kubectl get pods -A": true, "a kubectl --watch": true, "a kubectl get pods -n b": true, "a --outptu-file b": false, "a -- kubectl -A": false,
+	} {
+		if got := meaning("tunnel " + line); strings.Contains(got, "Put -- before") != want {
+			t.Errorf("slipway tunnel %s: %s", line, got)
+		}
+	}
+}

@@ -9,8 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // flagSynonyms are the names that kubectl, clusterctl, kind, helm and Slipway's other commands have for a flag. An empty command means all.
@@ -59,7 +57,7 @@ func acceptFlagForms(command *cobra.Command) {
 		}
 		command.Flags().AddFlag(flag)
 	}
-	addTimeoutFlag(command)
+	acceptWaitFlags(command)
 	flags, path, names := command.Flags(), strings.Join(pathOf(command), " "), map[string]string{}
 	for _, row := range flagSynonyms {
 		if (row.command == "" || row.command == path) && flags.Lookup(row.synonym) == nil && flags.Lookup(row.flag) != nil {
@@ -105,31 +103,4 @@ func (v *dryRunValue) Set(text string) error {
 func isServerDryRun(command *cobra.Command) bool {
 	value, ok := command.Flags().Lookup("dry-run").Value.(*dryRunValue)
 	return ok && value.onServer
-}
-
-// waitFlag returns --wait if it takes a duration.
-func waitFlag(command *cobra.Command) *pflag.Flag {
-	if flag := command.Flags().Lookup("wait"); flag != nil && flag.Value.Type() == "duration" {
-		return flag
-	}
-	return nil
-}
-
-// addTimeoutFlag makes "--wait --timeout 5m" mean --wait=5m.
-func addTimeoutFlag(command *cobra.Command) {
-	wait, validate := waitFlag(command), command.Args
-	if wait == nil || command.Flags().Lookup("timeout") != nil {
-		return
-	}
-	timeout := command.Flags().Duration("timeout", 0, "wait at most this long; the same as --wait=DURATION")
-	command.Args = func(command *cobra.Command, arguments []string) error {
-		switch {
-		case !command.Flags().Changed("timeout"), wait.Changed && wait.Value.String() == "0s":
-		case *timeout <= 0:
-			return operations.UsageErrorf("--timeout must be positive, such as 5m")
-		default:
-			_ = command.Flags().Set("wait", timeout.String()) // it is a duration
-		}
-		return validate(command, arguments)
-	}
 }

@@ -123,10 +123,8 @@ func (t *tool) listSnapshots(ctx context.Context, flags listFlags, read snapshot
 		if failure != nil {
 			t.warnf("%s", operations.ErrorText(failure))
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(snapshotInterval):
+		if operations.Sleep(ctx, snapshotInterval); ctx.Err() != nil {
+			break
 		}
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
 	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
 )
@@ -26,8 +25,6 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 		Example: "  slipway host maintain node-1\n  slipway host maintain node-1 --done",
 	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
 		switch {
-		case timeout <= 0:
-			return operations.UsageErrorf("--timeout must be positive, such as 5m")
 		case done:
 			return v.HandBack(ctx, names[0], timeout)
 		case moveVolumes:
@@ -47,6 +44,6 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 	command.Flags().BoolVar(&allowOutage, "allow-outage", false,
 		"also drain a single control plane, whose API stops with its host; with --move-volumes, also stop Pods whose budget never allows it")
 	command.Flags().BoolVar(&moveVolumes, "move-volumes", false, "first move its local volumes to other machines, where they stay")
-	command.Flags().DurationVar(&timeout, "timeout", 30*time.Minute, "fail after this time; the controllers continue")
+	addTimeoutFlag(command, &timeout, 30*time.Minute, positiveOnly, "fail after this time; the controllers continue")
 	return command
 }

@@ -40,7 +40,7 @@ The command works in a namespace of its own, which it removes, also after Ctrl-C
 	output.addFlag(command)
 	f := command.Flags()
 	f.StringVar(&options.Image, "image", "", "image with busybox (default: Slipway's on the nodes, else one from registry.k8s.io)")
-	f.DurationVar(&options.Timeout, "timeout", 0, "time after which a check counts as failed (default: 45s, and 1s more for every 10 nodes)")
+	addTimeoutFlag(command, &options.Timeout, 0, zeroAllowed, "time after which a check counts as failed (default: 45s, and 1s more for every 10 nodes)")
 	f.StringSliceVar(&options.Also, "also", nil, "checks to run without Slipway's add-on: policy, volume, load-balancer, metrics")
 	return commandGroup("check", "Check that clusters work", "  slipway check cluster demo", command)
 }

@@ -54,7 +54,7 @@ and logs. Names, labels and addresses remain. Read the files before you publish 
 	f.IntVar(&options.Tail, "tail", 2000, "lines from the end of each log")
 	f.IntVar(&options.MaxMachines, "max-machines", 20, "number of machines with logs; machines that are not ready come first")
 	f.IntVar(&options.MaxMiB, "max-size", 100, "limit of the content in MiB, before compression")
-	f.DurationVar(&options.Timeout, "timeout", 2*time.Minute, "time after which the file is written with the parts collected so far")
+	addTimeoutFlag(command, &options.Timeout, 2*time.Minute, positiveOnly, "time after which the file is written with the parts collected so far")
 	return command
 }
 

@@ -34,29 +34,15 @@ func (t *tool) watchTree(ctx context.Context, m *managementCluster, cluster *clu
 	}
 	defer w.close()
 	probe := m.newLivenessProbe("", key, t.now)
-	defer probe.ticker.Stop()
 	printer := &treePrinter{tool: t, key: key, options: options}
 	printer.width, printer.height = terminalSize(t.out)
-	// On a terminal, ages change without events.
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	var redraw time.Duration
+	if printer.width > 0 {
+		redraw = time.Second // on a terminal, ages change without events
+	}
 	p := newProgress(t.err, t.now)
 	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-probe.ticker.C:
-			if err := probe.probe(ctx, p); err != nil {
-				return err
-			}
-			continue
-		case <-tick.C:
-			if printer.width == 0 {
-				continue
-			}
-		case <-w.changed:
-		}
-		tree, err := w.read(ctx)
+		tree, err := w.next(ctx, probe, p, redraw)
 		if err != nil {
 			return ignoreCanceled(ctx, err)
 		}

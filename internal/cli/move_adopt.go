@@ -64,15 +64,13 @@ after an interruption, or give everything back with --undo. It needs the rights 
 	f.StringVar(&flags.conversionURL, "conversion-url", "", "install no Pods: you run slipway controllers, which the API server reaches at this URL")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "only print the report")
 	f.BoolVar(&flags.undo, "undo", false, "give the management cluster back to Cluster API's managers")
-	f.DurationVar(&flags.timeout, "timeout", 5*time.Minute, "limit for the forecast, and for each wait")
+	addTimeoutFlag(command, &flags.timeout, 5*time.Minute, positiveOnly, "limit for the forecast, and for each wait")
 	return command
 }
 
 // check validates the flags, and returns the endpoint of the conversion.
 func (f adoptionFlags) check() (*webhook.Endpoint, error) {
 	switch {
-	case f.timeout <= 0:
-		return nil, operations.UsageErrorf("--timeout must be more than 0, not %s", f.timeout)
 	case f.undo && (f.dryRun || f.image != "" || f.conversionURL != ""):
 		return nil, operations.UsageErrorf("--undo restores the recorded installation; omit --dry-run, --image and --conversion-url")
 	case f.image != "" && f.conversionURL != "":

@@ -22,7 +22,7 @@ func TestAdoptUsageErrors(t *testing.T) {
 		"adopt --undo --dry-run": "omit --dry-run",
 		"adopt --image a --conversion-url https://a": "only one of them",
 		"adopt --conversion-url http://a":            "https://HOST:PORT",
-		"adopt --dry-run --timeout 0":                "more than 0",
+		"adopt --dry-run --timeout 0":                "must be positive",
 		"up --disable=core":                          "is not one of",
 		"controllers --disable=core --share":         "omit --share",
 		"controllers --disable=core,docker,hosts":    "leaves no controller",

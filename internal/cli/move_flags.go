@@ -47,7 +47,8 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 			"with --from-file, import clusters paused, also from an outdated file")
 	set.BoolVar(&f.acceptChanges, "accept-changes", false, acceptChangesHelp)
 	set.BoolVar(&f.yes, "yes", false, "with --force, do not ask for confirmation")
-	set.DurationVar(&f.timeout, "timeout", move.DefaultPatience, "how long to wait without progress until controllers and providers have paused a cluster")
+	addTimeoutFlag(command, &f.timeout, move.DefaultPatience, positiveOnly,
+		"how long to wait without progress until controllers and providers have paused a cluster")
 	for _, name := range []string{"to", "to-file", "from-file", "key"} {
 		_ = command.MarkFlagFilename(name)
 	}
@@ -83,7 +84,6 @@ func (f *moveFlags) complete(set *pflag.FlagSet, arguments []string) error {
 		{f.rollback && f.fromFile != "", "to finish an import, omit --rollback; to delete its paused copies, run: slipway move --rollback --force"},
 		{f.force && !f.rollback && f.toFile != "", "--force has no effect without --rollback, --to or --from-file"},
 		{f.yes && !f.force, "--yes has no effect without --force"},
-		{f.timeout <= 0, "--timeout must be positive, such as 5m"},
 	} {
 		if rule.broken {
 			return operations.UsageErrorf("%s", rule.message)

@@ -62,15 +62,12 @@ version of Slipway, which replaces no machine.`,
 	f.BoolVar(&flags.dryRun, "dry-run", false, "only run the checks")
 	f.BoolVar(&flags.rollout, "rollout", false, "replace machines of the control plane without asking, if they lack the engine's socket")
 	f.BoolVar(&flags.acceptChanges, "accept-changes", false, acceptChangesHelp)
-	f.DurationVar(&flags.timeout, "timeout", 20*time.Minute, "limit for each wait, such as that for a rollout")
+	addTimeoutFlag(command, &flags.timeout, 20*time.Minute, positiveOnly, "limit for each wait, such as that for a rollout")
 	_ = command.MarkFlagFilename("output-file")
 	return command
 }
 
 func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
-	if flags.timeout <= 0 {
-		return operations.UsageErrorf("--timeout must be more than 0, not %s", flags.timeout)
-	}
 	if flags.image != strings.Join(strings.Fields(flags.image), "") {
 		return operations.UsageErrorf("--image: %q is not the name of an image", flags.image)
 	}
@@ -159,6 +156,7 @@ func (t *tool) pivotOptions(source, target *managementCluster, key client.Object
 			return t.confirmRollout(ctx, flags, reason)
 		},
 	}
+	o.WatchSource, o.WatchTarget = source.watch, target.watch
 	if o.Source, err = source.moveClient(); err != nil {
 		return o, err
 	}

@@ -23,7 +23,10 @@ func TestOnlyEscapedTextReachesTerminal(t *testing.T) {
 	allowed := map[string][]string{
 		"os.Stdout": {"main.go"}, "os.Stderr": {"main.go"}, "fmt.Print": nil, "fmt.Println": nil, "fmt.Printf": nil,
 		// For JSON and YAML, kubeconfigs, completion scripts, cursor control, and the user's own program in a tunnel.
-		"terminal.Unwrap": {"output.go", "access.go", "cluster_create.go", "access_kubeconfig.go", "flags_completion.go", "output_progress.go", "inspect_watchtree.go", "access_tunnel.go"},
+		"terminal.Unwrap": {
+			"output.go", "access.go", "cluster_create.go", "access_kubeconfig.go", "flags_completion.go", "output_progress.go",
+			"inspect_watchtree.go", "access_tunnel.go",
+		},
 	}
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) == 0 {

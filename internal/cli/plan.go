@@ -69,9 +69,6 @@ For Helm charts it reads their Secrets, fetches and renders them, and shows thei
 			if flags.hasNoFiles() {
 				return operations.UsageErrorf("slipway plan needs a file (-f FILE) or a cluster (slipway plan cluster NAME)")
 			}
-			if flags.timeout < 0 {
-				return operations.UsageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
-			}
 			return t.planFiles(command.Context(), command.InOrStdin(), flags)
 		},
 	}
@@ -91,7 +88,7 @@ func (flags *planFlags) addFlags(command *cobra.Command, timeoutName string) {
 	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates, and the Machines that a changed class replaces")
 	f.BoolVar(&flags.pruneFields, "prune-fields", false, "remove the fields that commands have set in the objects and that the files lack")
 	f.BoolVar(&flags.showValues, "show-values", false, "show values that may be secret, such as variables of classes; never the data of Secrets")
-	f.DurationVar(&flags.timeout, timeoutName, defaultPlanTimeout, "end the simulation after this time, with a partial result; 0: no limit")
+	addLimitFlag(command, &flags.timeout, timeoutName, defaultPlanTimeout, zeroAllowed, "end the simulation after this time, with a partial result; 0: no limit")
 	addFailIfBlockedFlag(command, &flags.failIfBlocked)
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
 }

@@ -55,9 +55,6 @@ missing in the files stay.`,
 			if flags.hasNoFiles() {
 				return operations.UsageErrorf("slipway apply needs a file: -f FILE")
 			}
-			if flags.wait < 0 || flags.timeout < 0 {
-				return operations.UsageErrorf("--wait and --plan-timeout must not be negative")
-			}
 			return t.applyFiles(command.Context(), command.InOrStdin(), flags)
 		},
 	}
@@ -68,7 +65,7 @@ missing in the files stay.`,
 	f.BoolVar(&flags.dryRun, "dry-run", false, "only show the plan")
 	f.Bool("server-side", true, "has no effect; for command lines of kubectl")
 	_ = f.MarkHidden("server-side")
-	addWaitFlag(command, &flags.wait, "wait until the machines and charts of the affected clusters are up to date and available")
+	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until the machines and charts of the affected clusters are up to date and available")
 	return command
 }
 

@@ -21,8 +21,6 @@ import (
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-const providerPollInterval = 250 * time.Millisecond
-
 type providerFlags struct {
 	target        targetFlags
 	request       components.Request
@@ -72,15 +70,12 @@ func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 	f.StringArrayVar(&flags.request.Overrides.Arguments, "arg", nil, "further argument of the provider's process, such as --arg=--v=4; repeatable")
 	f.StringVar(&flags.name, "name", "", "name of the provider, if its components have none, such as infrastructure-aws")
 	f.StringVar(&flags.version, "version", "", "version of the components in FILE or URL (default: from their address or image)")
-	f.DurationVar(&flags.timeout, "timeout", 5*time.Minute, "how long to wait until the provider is ready; 0: do not wait")
+	addTimeoutFlag(command, &flags.timeout, 5*time.Minute, zeroAllowed, "how long to wait until the provider is ready; 0: do not wait")
 	_ = command.MarkFlagFilename("program")
 	return command
 }
 
 func (t *tool) installProvider(ctx context.Context, in io.Reader, argument string, flags providerFlags) (err error) {
-	if flags.timeout < 0 {
-		return operations.UsageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
-	}
 	if err := flags.request.Overrides.Check(); err != nil {
 		return operations.UsageErrorf("--env: %v", err)
 	}
@@ -185,19 +180,16 @@ func download(ctx context.Context, source components.Source) ([]byte, error) {
 }
 
 func waitForProvider(ctx context.Context, installer components.Installer, provider components.Provider, timeout time.Duration, p *progress) error {
-	for deadline := time.Now().Add(timeout); ; {
-		if err := provider.ReadHealth(ctx, installer.Client); err != nil || provider.Health == components.Ready {
-			return err
-		}
-		if provider.Health == components.Failed || time.Now().After(deadline) {
-			return withHint(fmt.Errorf("provider %s is installed, but not ready: %s", provider.Name, describeHealth(provider)),
-				"Correct the cause and run slipway provider upgrade, or undo the installation with: slipway provider remove %s", provider.Name)
-		}
-		p.setDetail(provider.Message)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(providerPollInterval):
-		}
+	notReady := func(string) error {
+		return withHint(fmt.Errorf("provider %s is installed, but not ready: %s", provider.Name, describeHealth(provider)),
+			"Correct the cause and run slipway provider upgrade, or undo the installation with: slipway provider remove %s", provider.Name)
 	}
+	return operations.Wait{Limit: timeout, Report: p.setDetail, Late: notReady}.Until(ctx, func(ctx context.Context) (string, error) {
+		if err := provider.ReadHealth(ctx, installer.Client); err != nil || provider.Health == components.Ready {
+			return "", err
+		} else if provider.Health == components.Failed {
+			return "", notReady("")
+		}
+		return cmp.Or(provider.Message, "not ready"), nil
+	})
 }

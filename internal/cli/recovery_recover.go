@@ -73,9 +73,6 @@ func (t *tool) snapshotRestoreCommand() *cobra.Command {
 func (t *tool) restoringCommand(flags *recoverFlags, command *cobra.Command) *cobra.Command {
 	command.Args, command.ValidArgsFunction = oneName("cluster"), t.completeClusters(&flags.target)
 	command.RunE = func(command *cobra.Command, arguments []string) error {
-		if flags.wait < 0 {
-			return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
-		}
 		return t.restoreEtcd(command.Context(), *flags, arguments[0])
 	}
 	flags.target.addFlags(command)
@@ -86,8 +83,7 @@ func (t *tool) restoringCommand(flags *recoverFlags, command *cobra.Command) *co
 	f.BoolVar(&flags.again, "again", false, "replace a restore that cannot finish")
 	f.BoolVar(&flags.yes, "yes", false, "do not ask")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show the steps and the losses without starting")
-	f.DurationVar(&flags.wait, "wait", time.Hour, "wait at most this long until the control plane is complete; --wait=0 returns when the restore has begun")
-	f.Lookup("wait").NoOptDefVal = time.Hour.String()
+	addWaitFlag(command, &flags.wait, time.Hour, time.Hour, "wait until the control plane is complete")
 	return command
 }
 

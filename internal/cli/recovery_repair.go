@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/recovery"
 )
@@ -28,15 +27,12 @@ machine that does not work gets a restart of containerd and the kubelet, which i
 		Example: example + "\n" + example + " --rebuild-etcd",
 		Args:    oneName("Machine"), ValidArgsFunction: t.completeNames(&flags, clustertree.MachineKind),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			if request.Timeout <= 0 {
-				return operations.UsageErrorf("--timeout must be positive, such as 5m")
-			}
 			return t.repairMachine(command.Context(), flags, arguments[0], request)
 		},
 	}
 	flags.addFlags(command)
 	command.Flags().BoolVar(&request.RebuildEtcd, "rebuild-etcd", false, "rebuild the etcd member also without evidence of damage")
-	command.Flags().DurationVar(&request.Timeout, "timeout", 30*time.Minute, "fail after this time; the controllers continue")
+	addTimeoutFlag(command, &request.Timeout, 30*time.Minute, positiveOnly, "fail after this time; the controllers continue")
 	return commandGroup("repair", "Repair a part of a machine without replacing the machine", example, command)
 }
 

@@ -41,15 +41,11 @@ EtcdSnapshotPolicy must select the Cluster: it states the store, the keys and th
 	}
 	target.addFlags(command)
 	const defaultWait = 30 * time.Minute
-	command.Flags().DurationVar(&limit, "wait", defaultWait, "wait at most for this time; --wait=0 only requests the snapshot")
-	command.Flags().Lookup("wait").NoOptDefVal = defaultWait.String()
+	addWaitFlag(command, &limit, defaultWait, defaultWait, "wait until the snapshot is saved")
 	return command
 }
 
 func (t *tool) createSnapshot(ctx context.Context, target targetFlags, name string, limit time.Duration) error {
-	if limit < 0 {
-		return operations.UsageErrorf("--wait must not be negative: %s", limit)
-	}
 	m, cluster, err := t.findCluster(ctx, target, name, harmlessUse)
 	if err != nil {
 		return err

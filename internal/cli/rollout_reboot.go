@@ -55,16 +55,13 @@ stored in a Secret until the end, and its output stays on the host.`,
 	f.BoolVar(&flags.Retry, "retry", false, "continue with the host that has failed")
 	f.BoolVar(&flags.Cancel, "cancel", false, "reboot no further host, and lift the cordon of one that has failed")
 	f.BoolVar(&flags.DryRun, "dry-run", false, "check the cluster and print the steps without starting them")
-	f.DurationVar(&flags.wait, "wait", 0, "wait until all hosts have rebooted, at most for this time, such as --wait=30m")
-	f.Lookup("wait").NoOptDefVal = (12 * time.Hour).String()
+	addWaitFlag(command, &flags.wait, 0, 12*time.Hour, "wait until all hosts have rebooted")
 	return command
 }
 
 func (f *rebootFlags) complete(command *cobra.Command) error {
 	inline, inFile := command.Flags().Changed("patch-command"), command.Flags().Changed("patch-file")
 	switch {
-	case f.wait < 0:
-		return operations.UsageErrorf("--wait must not be negative: %s", f.wait)
 	case inline && inFile:
 		return operations.UsageErrorf("use either --patch-command or --patch-file")
 	case inFile:

@@ -36,11 +36,7 @@ The command fails as soon as a problem needs your action, and names it.`,
   slipway rollout status cluster/demo --watch=false`,
 		Args: oneObject,
 		RunE: func(command *cobra.Command, arguments []string) error {
-			if timeout < 0 {
-				return operations.UsageErrorf("--timeout must be 0 or more, not %s", timeout)
-			}
-			const year = 365 * 24 * time.Hour
-			deadline := time.Now().Add(cmp.Or(timeout, year))
+			deadline := time.Now().Add(cmp.Or(timeout, operations.Forever))
 			if word, name, err := parseObjectArgument(command, arguments); err == nil && kindOfWord(word) == chartArgument {
 				return t.chartStatus(command.Context(), flags, name, watch, deadline)
 			}
@@ -61,7 +57,7 @@ The command fails as soon as a problem needs your action, and names it.`,
 	}
 	flags.addFlags(command)
 	command.Flags().BoolVarP(&watch, "watch", "w", true, "wait for the end of the rollout")
-	command.Flags().DurationVar(&timeout, "timeout", 0, "fail after this time; 0: no limit")
+	addTimeoutFlag(command, &timeout, 0, zeroAllowed, "fail after this time; 0: no limit")
 	return command
 }
 

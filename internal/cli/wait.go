@@ -66,34 +66,16 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 	}
 	defer w.close()
 	probe := m.newLivenessProbe(a.operation, a.key, t.now)
-	defer probe.ticker.Stop()
 	watcher := &problemTracker{gracePeriod: problemGracePeriod, firstSeen: map[string]time.Time{}, replaced: map[string]bool{}}
 	var current clustertree.Tree
 	var list []diagnosis.Step
-	// The timer only ends a grace period; events trigger everything else.
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
-	for {
-		select {
-		case <-waiting.Done():
-			p.failed()
-			if lost := probe.connectionLost(); lost != nil && ctx.Err() == nil {
-				return lost
-			}
-			return a.waitError(ctx, waiting, &current, waiting.Err())
-		case <-probe.ticker.C:
-			if err := probe.probe(waiting, p); err != nil {
-				p.failed()
+	probe.after = func() { showSteps(p, list) } // a step that stalls causes no event
+	for graceLeft := time.Duration(0); ; {
+		read, err := w.next(waiting, probe, p, graceLeft)
+		if err != nil {
+			if p.failed(); probe.connectionLost() != nil && ctx.Err() == nil {
 				return err
 			}
-			showSteps(p, list) // a step that stalls causes no event
-			continue
-		case <-timer.C:
-		case <-w.changed:
-		}
-		read, err := w.read(waiting)
-		if err != nil {
-			p.failed()
 			return a.waitError(ctx, waiting, &current, err)
 		}
 		current = read
@@ -120,9 +102,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		if err := t.reportHold(a, current, problems, deadline, p); err != nil {
 			return err
 		}
-		if next > 0 {
-			timer.Reset(next)
-		}
+		graceLeft = next
 	}
 }
 

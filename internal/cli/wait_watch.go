@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,6 +114,28 @@ func (w *clusterTreeWatch) read(ctx context.Context) (clustertree.Tree, error) {
 	return clustertree.New(objects, w.key.Name)
 }
 
+// next returns the tree after a change, or after a delay other than 0. It fails if the management cluster stops answering.
+func (w *clusterTreeWatch) next(ctx context.Context, probe *livenessProbe, p *progress, delay time.Duration) (clustertree.Tree, error) {
+	for due := time.Tick(delay); ; {
+		select {
+		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.Canceled) {
+				return clustertree.Tree{}, ctx.Err()
+			}
+			return clustertree.Tree{}, cmp.Or(probe.connectionLost(), ctx.Err())
+		case <-probe.ticks:
+			if err := probe.probe(ctx, p); err != nil {
+				return clustertree.Tree{}, err
+			}
+			probe.after()
+			continue
+		case <-due:
+		case <-w.changed:
+		}
+		return w.read(ctx)
+	}
+}
+
 func (w *clusterTreeWatch) close() {
 	w.stop()
 	<-w.stopped
@@ -121,8 +144,7 @@ func (w *clusterTreeWatch) close() {
 const (
 	// livenessProbeInterval is the time between two requests.
 	livenessProbeInterval = 3 * time.Second
-	// livenessProbeTimeout is longer than a restart of the management cluster.
-	livenessProbeTimeout = 30 * time.Second
+	livenessProbeTimeout  = operations.DefaultOutage
 )
 
 // livenessProbe checks that the management cluster still answers during a wait. A watch does not show that.
@@ -134,7 +156,9 @@ type livenessProbe struct {
 	// operation, host and origin are for messages.
 	operation, host, origin string
 
-	ticker       *time.Ticker
+	// after runs after each request, for output that no event causes.
+	after        func()
+	ticks        <-chan time.Time
 	failures     int
 	failingSince time.Time
 	lastFailure  string
@@ -143,7 +167,7 @@ type livenessProbe struct {
 func (m *managementCluster) newLivenessProbe(operation string, key client.ObjectKey, now func() time.Time) *livenessProbe {
 	return &livenessProbe{
 		reader: m.client, key: key, now: now, timeout: livenessProbeTimeout, operation: operation,
-		host: m.config.Host, origin: m.origin, ticker: time.NewTicker(livenessProbeInterval),
+		host: m.config.Host, origin: m.origin, ticks: time.Tick(livenessProbeInterval), after: func() {},
 	}
 }
 

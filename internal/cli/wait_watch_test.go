@@ -94,7 +94,6 @@ func TestLivenessProbe(t *testing.T) {
 	p := newProgress(&output, now)
 	m := &managementCluster{client: c, config: config, origin: originUp}
 	livenessProbe := m.newLivenessProbe("creation", client.ObjectKey{Namespace: "team", Name: "demo"}, now)
-	defer livenessProbe.ticker.Stop()
 	ask := func(after time.Duration, answer int) error {
 		clock, code = clock.Add(after), answer
 		return livenessProbe.probe(t.Context(), p)

@@ -27,30 +27,31 @@ import (
 )
 
 // chartGrace is the time for which a failure must last to end a wait. It covers the first repetition, and the next read of a corrected Secret.
-const chartGrace, chartInterval = 30 * time.Second, 500 * time.Millisecond
+const chartGrace = 30 * time.Second
 
 // AwaitCharts returns when the planned releases are deployed or removed. It reports each new state.
 func (p *Proposal) AwaitCharts(ctx context.Context, deadline time.Time, report func(string)) error {
 	for _, chart := range p.Forecast.Charts {
 		namespace, name, _ := strings.Cut(chart.Chart, "/")
 		why := shell.Command("slipway why helmchartproxy/%s%s", name, operations.NamespaceFlag(namespace))
-		for last, wellAt := "", p.planner.Now(); ; time.Sleep(chartInterval) {
+		wellAt := p.planner.Now()
+		late := func(pending string) error {
+			return fmt.Errorf("HelmChartProxy %s is not ready: %s; see: %s", chart.Chart, pending, why)
+		}
+		err := operations.Wait{
+			Limit: deadline.Sub(wellAt), Late: late, Advice: fmt.Sprintf("the controllers continue with HelmChartProxy %s, see: %s", chart.Chart, why),
+			Report: func(pending string) { report("HelmChartProxy " + chart.Chart + ": " + pending) },
+		}.Until(ctx, func(ctx context.Context) (string, error) {
 			pending, failed := p.planner.chartState(ctx, client.ObjectKey{Namespace: namespace, Name: name}, chart)
-			if pending = phrase.OneLine(pending); pending == "" {
-				break
+			if pending = phrase.OneLine(pending); !failed || pending == "" {
+				wellAt = p.planner.Now()
+			} else if p.planner.Now().Sub(wellAt) > chartGrace {
+				return "", late(pending)
 			}
-			switch now := p.planner.Now(); {
-			case ctx.Err() != nil:
-				return fmt.Errorf("interrupted; the controllers continue with HelmChartProxy %s, see: %s", chart.Chart, why)
-			case now.After(deadline), failed && now.Sub(wellAt) > chartGrace:
-				return fmt.Errorf("HelmChartProxy %s is not ready: %s; see: %s", chart.Chart, pending, why)
-			case !failed:
-				wellAt = now
-			}
-			if pending != last {
-				last = pending
-				report("HelmChartProxy " + chart.Chart + ": " + pending)
-			}
+			return pending, nil
+		})
+		if err != nil {
+			return err
 		}
 		report("The releases of HelmChartProxy " + chart.Chart + " are as planned.")
 	}

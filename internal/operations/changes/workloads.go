@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 const (
@@ -59,13 +60,12 @@ func waitForConnections(ctx context.Context, connections engine.Workloads, clust
 		_, err := connections.Reader(ctx, cluster)
 		return err == nil
 	}
-	for clusters = slices.DeleteFunc(clusters, connected); len(clusters) > 0; clusters = slices.DeleteFunc(clusters, connected) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(workloadConnectInterval):
+	_ = operations.Wait{Limit: workloadConnectTimeout, Interval: workloadConnectInterval}.Until(ctx, func(context.Context) (string, error) {
+		if clusters = slices.DeleteFunc(clusters, connected); len(clusters) > 0 {
+			return "not connected", nil
 		}
-	}
+		return "", nil
+	})
 }
 
 // UpdatedMachines returns the restored Machines that were being updated in place, or whose Nodes have another version by now. They keep

@@ -9,9 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,26 +33,24 @@ func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, 
 		return "", fmt.Errorf("cannot repair Machine %s: %w", key.Name, err)
 	}
 	var last healing.Record
-	err := wait.PollUntilContextTimeout(ctx, time.Second, r.Timeout, true, func(ctx context.Context) (bool, error) {
+	// The machine may be one of the management cluster, so no outage ends the wait.
+	err := operations.Wait{Limit: r.Timeout, Interval: time.Second, Outage: operations.Forever, Report: report, Late: func(progress string) error {
+		return fmt.Errorf("Machine %s is not repaired after %s, and the controllers continue: %s", key.Name, r.Timeout, progress)
+	}}.Until(ctx, func(ctx context.Context) (string, error) {
 		machine := &clusterv1.Machine{}
-		if err := c.Get(ctx, key, machine); apierrors.IsNotFound(err) {
-			return false, err
-		} else if err != nil {
-			return false, nil // the machine may be one of the management cluster
+		if err := c.Get(ctx, key, machine); err != nil {
+			return "", err
 		}
 		record := healing.RecordOf(machine)
 		if record.Cause != last.Cause && record.Cause != "" {
 			report(record.Cause)
 		}
-		if record.Progress() != last.Progress() && record.Active() {
-			report(record.Progress())
+		if last = record; !record.Active() {
+			return "", nil
 		}
-		last = record
-		return !record.Active(), nil
+		return cmp.Or(record.Progress(), "waiting for the controllers"), nil
 	})
 	switch {
-	case wait.Interrupted(err) && ctx.Err() == nil:
-		return "", fmt.Errorf("Machine %s is not repaired after %s, and the controllers continue: %s", key.Name, r.Timeout, last.Progress())
 	case err != nil:
 		return "", err
 	case last.Step != healing.Done:

@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -179,25 +178,20 @@ func (r *Request) write(ctx context.Context, value any, check func(present *rest
 }
 
 func (r *Request) await(ctx context.Context, limit time.Duration, done func() bool) error {
-	err := wait.PollUntilContextTimeout(ctx, 250*time.Millisecond, limit, false, func(ctx context.Context) (bool, error) {
+	return operations.Wait{Limit: limit, Interval: 250 * time.Millisecond, Late: errors.New}.Until(ctx, func(ctx context.Context) (string, error) {
 		present, err := r.read(ctx)
 		if err != nil {
-			return false, err
+			return "", err
 		}
 		if err = r.isPresent(present); err == nil {
 			r.value = *present
 		}
 		switch {
 		case done():
-			return true, nil
+			return "", nil
 		case r.value.Refusal != "":
-			return false, errors.New(r.value.Refusal + ". Nothing was stopped")
-		default:
-			return false, err
+			return "", errors.New(r.value.Refusal + ". Nothing was stopped")
 		}
+		return fmt.Sprintf("no controller has answered within %s; check that the controllers run, and that they are of this version of Slipway", limit), err
 	})
-	if wait.Interrupted(err) && ctx.Err() == nil {
-		return fmt.Errorf("no controller has answered within %s; check that the controllers run, and that they are of this version of Slipway", limit)
-	}
-	return err
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -16,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // Policy returns the policy of a Cluster, or an error with the next step.
@@ -57,25 +57,23 @@ func obstacle(cluster *clusterv1.Cluster) error {
 
 // AwaitSnapshot returns the snapshot for the latest request, which also serves the earlier requests that it has replaced.
 func AwaitSnapshot(ctx context.Context, reader client.Reader, key client.ObjectKey, limit time.Duration) (saved snapshots.Attempt, err error) {
-	err = wait.PollUntilContextTimeout(ctx, 300*time.Millisecond, limit, true, func(ctx context.Context) (bool, error) {
+	late := fmt.Sprintf("the snapshot is not finished after %s, and stays requested; check that the controllers run, and see: slipway snapshot list", limit)
+	err = operations.Wait{Limit: limit, Interval: 300 * time.Millisecond, Late: errors.New}.Until(ctx, func(ctx context.Context) (string, error) {
 		cluster := &clusterv1.Cluster{}
 		if err := reader.Get(ctx, key, cluster); err != nil {
-			return false, err
+			return "", err
 		}
 		record, _ := snapshots.RecordOf(cluster)
 		switch request := snapshots.RequestOf(cluster); {
 		case request == "":
-			return false, fmt.Errorf("the annotation %s was removed from the Cluster; request the snapshot again", etcdv1.SnapshotRequestAnnotation)
+			return "", fmt.Errorf("the annotation %s was removed from the Cluster; request the snapshot again", etcdv1.SnapshotRequestAnnotation)
 		case record.Saved.Request == request:
 			saved = record.Saved
-			return true, nil
+			return "", nil
 		case record.Failed.Request == request:
-			return false, fmt.Errorf("no snapshot of Cluster %s was saved: %s", key, record.Failed.Problem)
+			return "", fmt.Errorf("no snapshot of Cluster %s was saved: %s", key, record.Failed.Problem)
 		}
-		return false, obstacle(cluster)
+		return late, obstacle(cluster)
 	})
-	if wait.Interrupted(err) && ctx.Err() == nil {
-		err = fmt.Errorf("the snapshot is not finished after %s, and stays requested; check that the controllers run, and see: slipway snapshot list", limit)
-	}
 	return saved, err
 }

@@ -6,12 +6,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/files"
 	"github.com/slipway-project/slipway/internal/system/platform"
 )
@@ -53,21 +53,15 @@ func rewrite(ctx context.Context, path string, change func([]byte) ([]byte, erro
 
 // lock creates the file with which kubectl excludes other writers.
 func lock(ctx context.Context, path string) error {
-	for deadline := time.Now().Add(lockPatience); time.Now().Before(deadline); {
+	return operations.Wait{Limit: lockPatience, Interval: 20 * time.Millisecond, Late: errors.New}.Until(ctx, func(context.Context) (string, error) {
 		file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-		if err == nil {
-			return file.Close()
+		if errors.Is(err, fs.ErrExist) {
+			return "another program has locked it; if none runs, remove " + path, nil
+		} else if err != nil {
+			return "", err
 		}
-		if !errors.Is(err, fs.ErrExist) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-	return fmt.Errorf("another program has locked it; if none runs, remove %s", path)
+		return "", file.Close()
+	})
 }
 
 // resolve follows symbolic links, also to a file that does not exist yet.

@@ -21,7 +21,6 @@ import (
 	certificatesv1 "k8s.io/api/certificates/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/keyutil"
@@ -107,11 +106,15 @@ func send(ctx context.Context, api kubernetes.Interface, request personal.Reques
 	if _, err := requests.Create(ctx, object, metav1.CreateOptions{}); err != nil {
 		return nil, err
 	}
-	err = wait.PollUntilContextCancel(ctx, 100*time.Millisecond, false, func(ctx context.Context) (_ bool, err error) {
+	// An outage must show before the caller's deadline, which blames the controllers.
+	wait := operations.Wait{Limit: operations.Forever, Interval: 200 * time.Millisecond, Outage: shortPatience / 2}
+	err = wait.Until(ctx, func(ctx context.Context) (pending string, err error) {
 		if object, err = requests.Get(ctx, name, metav1.GetOptions{}); err != nil {
-			return false, err
+			return "", err
+		} else if len(object.Status.Certificate) == 0 {
+			pending = "not signed"
 		}
-		return len(object.Status.Certificate) > 0, personal.Refusal(object)
+		return pending, personal.Refusal(object)
 	})
 	if apierrors.IsNotFound(err) {
 		return nil, errors.New("the request was deleted as too old; compare the clocks of the controllers and the management cluster's API server")

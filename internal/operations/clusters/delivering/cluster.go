@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -124,13 +125,13 @@ func ReadProgress(ctx context.Context, c client.Reader, key client.ObjectKey) (p
 
 // Wait returns when each running machine has a result, and an error unless all have succeeded.
 func Wait(ctx context.Context, c client.Reader, key client.ObjectKey, limit time.Duration, show func(Progress)) (last Progress, _ error) {
-	err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, limit, true, func(context.Context) (done bool, err error) {
+	err := operations.Wait{Limit: limit, Late: func(string) error { return nil }}.Until(ctx, func(ctx context.Context) (_ string, err error) {
 		if last, err = ReadProgress(ctx, c, key); err == nil {
 			show(last)
 		}
-		return len(last.Pending) == 0, err
+		return strings.Join(last.Pending, ", "), err
 	})
-	if err != nil && (ctx.Err() != nil || !wait.Interrupted(err)) {
+	if err != nil {
 		return last, err
 	}
 	problems := last.Problems

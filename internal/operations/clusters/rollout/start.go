@@ -59,34 +59,25 @@ type Await struct {
 }
 
 // Run returns the tree of the complete rollout. It confirms the end of a watch, whose caches of different kinds can lag behind each other.
-func (a Await) Run(ctx context.Context, deadline time.Time) (clustertree.Tree, error) {
-	for {
-		notStarted, tree, err := a.Read(ctx)
-		if err != nil {
-			return tree, err
-		}
-		// The status of a paused cluster is not kept up to date.
-		switch resume := operations.ResumeCommand(tree.Cluster); {
-		case resume != "":
-			err = fmt.Errorf("Cluster %s is paused; resume it with: %s", tree.Cluster.Name, resume)
-		case len(a.groups(tree)) < len(a.Only):
-			err = fmt.Errorf("%s was deleted", strings.Join(a.Only, " or "))
-		case !diagnosis.AllDone(a.Steps(tree)):
-			err = a.Watch(ctx)
-		case notStarted == "":
-			return tree, nil
-		case time.Now().After(deadline):
-			err = fmt.Errorf("the rollout of Cluster %s has not started in time: %s", tree.Cluster.Name, notStarted)
-		default:
-			a.Report(notStarted)
-			select {
-			case <-ctx.Done():
-				err = ctx.Err()
-			case <-time.After(a.Interval):
+func (a Await) Run(ctx context.Context, deadline time.Time) (tree clustertree.Tree, err error) {
+	err = operations.Wait{Limit: time.Until(deadline), Interval: a.Interval, Report: a.Report, Late: func(notStarted string) error {
+		return fmt.Errorf("the rollout of Cluster %s has not started in time: %s", tree.Cluster.Name, notStarted)
+	}}.Until(ctx, func(context.Context) (notStarted string, err error) {
+		for ; err == nil; err = a.Watch(ctx) {
+			if notStarted, tree, err = a.Read(ctx); err != nil {
+				break
+			}
+			// The status of a paused cluster is not kept up to date.
+			switch resume := operations.ResumeCommand(tree.Cluster); {
+			case resume != "":
+				return "", fmt.Errorf("Cluster %s is paused; resume it with: %s", tree.Cluster.Name, resume)
+			case len(a.groups(tree)) < len(a.Only):
+				return "", fmt.Errorf("%s was deleted", strings.Join(a.Only, " or "))
+			case diagnosis.AllDone(a.Steps(tree)):
+				return notStarted, nil
 			}
 		}
-		if err != nil {
-			return tree, err
-		}
-	}
+		return "", err
+	})
+	return tree, err
 }

@@ -24,7 +24,6 @@ import (
 const (
 	// checkTimeout is longer than the controllers wait for a host, and releaseTimeout longer than their attempts to clean one.
 	checkTimeout, releaseTimeout = time.Minute, 10 * time.Minute
-	firstPoll, slowestPoll       = 20 * time.Millisecond, 500 * time.Millisecond
 )
 
 // Inventory is the Hosts of one namespace.
@@ -114,31 +113,27 @@ func (v Inventory) Check(ctx context.Context, names []string) ([]hostsv1.Host, e
 func (v Inventory) wait(ctx context.Context, awaited []hostsv1.Host, participle string, limit time.Duration, done func(before, now *hostsv1.Host) bool,
 ) ([]hostsv1.Host, error) {
 	limit = cmp.Or(v.Timeout, limit)
-	deadline := time.Now().Add(limit)
-	for pause := firstPoll; ; pause = min(pause*3/2, slowestPoll) {
+	var remaining []hostsv1.Host
+	err := operations.Wait{Limit: limit, Late: errors.New}.Until(ctx, func(ctx context.Context) (string, error) {
 		all, err := List(ctx, v.Client, v.Namespace)
-		if err != nil {
-			return nil, err
+		if remaining = nil; err != nil {
+			return "", err
 		}
-		var remaining []hostsv1.Host
-		var late []error
+		var late []string
 		for i := range awaited {
 			now := find(all, awaited[i].Name)
 			if now != nil {
 				remaining = append(remaining, *now)
 			}
 			if !done(&awaited[i], now) {
-				late = append(late, fmt.Errorf("the controllers have not %s Host %s within %s; check that they run, and see: %s", participle, awaited[i].Name, limit,
-					shell.Command("slipway why host/%s%s", awaited[i].Name, operations.NamespaceFlag(v.Namespace))))
+				late = append(late, fmt.Sprintf("the controllers have not %s Host %s within %s; check that they run, and see: %s",
+					participle, awaited[i].Name, limit, shell.Command("slipway why host/%s%s", awaited[i].Name, operations.NamespaceFlag(v.Namespace))))
 			}
 		}
-		if len(late) == 0 || time.Now().After(deadline) {
-			return remaining, errors.Join(late...)
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(pause):
-		}
+		return strings.Join(late, "\n"), nil
+	})
+	if err != nil && ctx.Err() != nil {
+		return nil, err
 	}
+	return remaining, err
 }

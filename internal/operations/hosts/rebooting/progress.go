@@ -5,7 +5,6 @@ package rebooting
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -99,25 +98,9 @@ func Unread(err error) (pending string, final error) {
 
 // Poll reports each new pending work, until there is none. advice follows a timeout or an interruption.
 func Poll(ctx context.Context, limit time.Duration, report func(string), advice string, read func(context.Context) (pending string, err error)) error {
-	const interval, readTimeout = 500 * time.Millisecond, 15 * time.Second
-	for last, deadline := "", time.Now().Add(limit); ; {
-		reading, cancel := context.WithTimeout(ctx, readTimeout)
-		pending, err := read(reading)
-		cancel()
-		switch {
-		case ctx.Err() != nil:
-			return errors.New("interrupted; the controllers continue, " + advice)
-		case err != nil || pending == "":
-			return err
-		case time.Now().After(deadline):
-			return fmt.Errorf("not complete after %s: %s; the controllers continue, %s", limit, pending, advice)
-		case pending != last:
-			report(pending)
-			last = pending
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(interval):
-		}
-	}
+	return operations.Wait{Limit: limit, Report: report, Advice: "the controllers continue, " + advice}.Until(ctx, func(ctx context.Context) (string, error) {
+		ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // a host that reboots may not close its connections
+		defer cancel()
+		return read(ctx)
+	})
 }

@@ -194,25 +194,22 @@ func (r *run) seeWhy() string { return "See: " + r.command("slipway why cluster/
 // retry repeats an attempt until it succeeds or the context ends. It returns the error of the last attempt that was not cut short.
 func retry(ctx context.Context, attempt func() error) error {
 	last := errNoResult
-	for pause := 100 * time.Millisecond; ctx.Err() == nil; pause = min(pause*5/4, time.Second) {
+	if ctx.Err() != nil {
+		return last
+	}
+	_ = operations.Wait{Limit: operations.Forever, Interval: time.Second}.Until(ctx, func(context.Context) (string, error) {
 		err := attempt()
 		if err == nil {
-			return nil
+			last = nil
+			return "", nil
 		}
 		// A connection notices the deadline a moment before the context does.
 		if deadline, _ := ctx.Deadline(); ctx.Err() == nil && time.Now().Before(deadline) {
 			last = err
 		}
-		sleep(ctx, pause)
-	}
+		return "the attempt has failed", nil
+	})
 	return last
-}
-
-func sleep(ctx context.Context, duration time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(duration):
-	}
 }
 
 // onEachPod repeats an attempt for each Pod until it succeeds.

@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	manifests "github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -61,7 +62,7 @@ func startCluster(t *testing.T) *testCluster {
 		}}))
 	}
 	go func() {
-		for ; ctx.Err() == nil; sleep(ctx, 200*time.Millisecond) { // the next round repeats failed writes
+		for ; ctx.Err() == nil; operations.Sleep(ctx, 200*time.Millisecond) { // the next round repeats failed writes
 			c.runPods(ctx)
 			c.provision(ctx)
 			c.emptyNamespaces(ctx)

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -57,7 +58,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	}
 	go func() {
 		for beat := 1; ctx.Err() == nil; beat++ {
-			sleep(ctx, heartbeat)
+			operations.Sleep(ctx, heartbeat)
 			patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:"%d"}}}`, heartbeatLabel, beat)
 			_, _ = core.Namespaces().Patch(ctx, r.namespace, types.MergePatchType, patch, metav1.PatchOptions{}) // the next one follows
 		}
@@ -96,7 +97,7 @@ func (r *run) findAbandoned(ctx context.Context) (abandoned []string) {
 	}
 	silent := read()
 	for i := 0; i < missedHeartbeats && len(silent) > 0; i++ {
-		sleep(ctx, heartbeat)
+		operations.Sleep(ctx, heartbeat)
 		now := read()
 		maps.DeleteFunc(silent, func(namespace, beat string) bool { return beat == "" || now[namespace] != beat })
 	}

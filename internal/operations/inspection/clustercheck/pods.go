@@ -19,6 +19,7 @@ import (
 
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 const (
@@ -103,7 +104,7 @@ func (r *run) runPod(ctx context.Context, wanted *corev1.Pod, phase corev1.PodPh
 	if err := r.limited(func() error { return create(ctx, r.api.CoreV1().Pods(r.namespace).Create, wanted) }); err != nil {
 		return pod, err
 	}
-	for ; ctx.Err() == nil && pod.Status.Phase != corev1.PodFailed; sleep(ctx, 100*time.Millisecond) {
+	for ; ctx.Err() == nil && pod.Status.Phase != corev1.PodFailed; operations.Sleep(ctx, 100*time.Millisecond) {
 		object, _, _ := r.watched.GetByKey(r.namespace + "/" + wanted.Name)
 		if current, ok := object.(*corev1.Pod); ok {
 			pod = current

@@ -16,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 const (
@@ -92,10 +94,7 @@ func (f *Fleet) follow(ctx context.Context, s source) {
 		default:
 			f.update(func() { f.report(s, err) })
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		operations.Sleep(ctx, pause)
 	}
 }
 

@@ -28,12 +28,7 @@ const (
 
 // probe finds a server that is silent, which a watch does not show.
 func (f *Fleet) probe(ctx context.Context) {
-	for ticks := time.Tick(probeInterval); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks:
-		}
+	for operations.Sleep(ctx, probeInterval); ctx.Err() == nil; operations.Sleep(ctx, probeInterval) {
 		asking, done := context.WithTimeout(ctx, probeTimeout)
 		err := f.Client.List(asking, &clusterv1.ClusterList{}, client.InNamespace(f.Namespaces[0]), client.Limit(1))
 		if done(); apierrors.IsForbidden(err) {
@@ -45,7 +40,7 @@ func (f *Fleet) probe(ctx context.Context) {
 
 // followControllers finds stopped controllers, which leave all objects as they are.
 func (f *Fleet) followControllers(ctx context.Context) {
-	for ticks := time.Tick(15 * probeInterval); f.StartControllers != nil && ctx.Err() == nil; {
+	for ; f.StartControllers != nil && ctx.Err() == nil; operations.Sleep(ctx, 15*probeInterval) {
 		asking, done := context.WithTimeout(ctx, probeTimeout)
 		command := f.StartControllers(asking)
 		done()
@@ -53,10 +48,6 @@ func (f *Fleet) followControllers(ctx context.Context) {
 			f.recheck(func(Summary) bool { return command != f.stopped })
 			f.stopped = command
 		})
-		select {
-		case <-ctx.Done():
-		case <-ticks:
-		}
 	}
 }
 

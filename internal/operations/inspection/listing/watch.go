@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // Watcher follows the objects of a Query. An error of one of its functions ends the watch.
@@ -27,7 +29,7 @@ type Watcher struct {
 // Run returns nil when the context ends. It lists again after each interruption, because a server that was restored from a
 // backup cannot continue at an earlier resource version.
 func (w Watcher) Run(ctx context.Context) error {
-	for answered := time.Now(); ; {
+	for answered := time.Now(); ctx.Err() == nil; operations.Sleep(ctx, w.Pause) {
 		list, stream, err := w.open(ctx)
 		switch {
 		case err == nil:
@@ -39,12 +41,8 @@ func (w Watcher) Run(ctx context.Context) error {
 		case time.Since(answered) >= w.Patience: // a server that starts also refuses valid credentials for a moment
 			return fmt.Errorf("the watch has ended: %w", err)
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(w.Pause):
-		}
 	}
+	return nil
 }
 
 func (w Watcher) open(ctx context.Context) (client.ObjectList, watch.Interface, error) {

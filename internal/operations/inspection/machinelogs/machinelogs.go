@@ -149,22 +149,21 @@ func ask(ctx context.Context, c client.Client, namespace string, request *nodelo
 }
 
 func await(ctx context.Context, c client.Reader, secret *corev1.Secret, index int) (answer nodelogs.Answer, err error) {
-	for began := time.Now(); err == nil; err = c.Get(ctx, client.ObjectKeyFromObject(secret), secret) {
-		_, taken := secret.Data[nodelogs.TakenKey]
-		switch encoded := secret.Data[nodelogs.AnswerKey(index)]; {
-		case encoded != nil:
-			err = json.Unmarshal(encoded, &answer)
-			return answer, err
+	began, key := time.Now(), nodelogs.AnswerKey(index)
+	late := func(string) error { return errors.New("the controllers have stopped answering; try again") }
+	err = operations.Wait{Limit: answerTimeout, Late: late}.Until(ctx, func(ctx context.Context) (string, error) {
+		if secret.Data[key] == nil { // one read may bring several answers
+			if err := c.Get(ctx, client.ObjectKeyFromObject(secret), secret); err != nil {
+				return "", err
+			}
+		}
+		switch _, taken := secret.Data[nodelogs.TakenKey]; {
+		case secret.Data[key] != nil:
+			return "", json.Unmarshal(secret.Data[key], &answer)
 		case !taken && time.Since(began) > takeTimeout:
-			return answer, ErrNoAnswer
-		case time.Since(began) > answerTimeout:
-			return answer, errors.New("the controllers have stopped answering; try again")
+			return "", ErrNoAnswer
 		}
-		select {
-		case <-ctx.Done():
-			return answer, ctx.Err()
-		case <-time.After(min(50*time.Millisecond+time.Since(began)/4, 500*time.Millisecond)):
-		}
-	}
+		return "no answer", nil
+	})
 	return answer, err
 }

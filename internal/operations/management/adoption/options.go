@@ -3,7 +3,6 @@
 package adoption
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -43,24 +43,10 @@ type Options struct {
 // await repeats a check until it names nothing that is pending.
 func (o Options) await(ctx context.Context, check func() (pending string, err error)) error {
 	const quiet = 3 * time.Second // shorter waits are normal, and their causes would only alarm
-	for began, reported := time.Now(), ""; ; {
-		pending, err := check()
-		if err != nil || pending == "" {
-			return err
-		}
-		if time.Since(began) >= o.Patience {
-			return fmt.Errorf("after %s, %s", o.Patience, pending)
-		}
-		if pending != reported && time.Since(began) > quiet {
-			reported = pending
-			o.Progress("Waiting: " + pending)
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(cmp.Or(o.interval, 500*time.Millisecond)):
-		}
-	}
+	return operations.Wait{
+		Limit: o.Patience, Interval: o.interval, Quiet: quiet, Report: func(pending string) { o.Progress("Waiting: " + pending) },
+		Late: func(pending string) error { return fmt.Errorf("after %s, %s", o.Patience, pending) },
+	}.Until(ctx, func(context.Context) (string, error) { return check() })
 }
 
 // step is a part of Adopt or Undo.

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/internal/providers/probe"
 )
@@ -71,28 +72,29 @@ func ask(ctx context.Context, target client.Client, questions []probe.Question) 
 		defer cancel()
 		_ = target.Delete(ctx, newConfigMap(), client.Preconditions{UID: &uid}) // the controllers or the next move delete a leftover
 	}()
-	for deadline := time.Now().Add(answerTimeout); ; {
-		if err := pause(ctx); err != nil {
-			return nil, err
+	var data map[string]string
+	var answered bool
+	err = operations.Wait{Limit: answerTimeout, Interval: pollInterval, Late: func(string) error {
+		if answered {
+			return nil
 		}
+		return fmt.Errorf("no answer within %s; check that they run, without --dry-run, and that they and their roles are of this version of Slipway "+
+			"(slipway up and slipway controllers --install update the roles)", answerTimeout)
+	}}.Until(ctx, func(ctx context.Context) (string, error) {
 		current, err := read(ctx, target)
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 		if current.GetUID() != uid {
-			return nil, fmt.Errorf("ConfigMap %s was deleted, probably by another move to this target; run the command again", probe.Name)
+			return "", fmt.Errorf("ConfigMap %s was deleted, probably by another move to this target; run the command again", probe.Name)
 		}
-		data, _, _ := unstructured.NestedStringMap(current.Object, "data")
-		_, answered := data[probe.AnsweredKey]
-		late := time.Now().After(deadline)
-		if answered && (late || hasAllAnswers(data, len(questions))) {
-			return data, nil
+		data, _, _ = unstructured.NestedStringMap(current.Object, "data")
+		if _, answered = data[probe.AnsweredKey]; answered && hasAllAnswers(data, len(questions)) {
+			return "", nil
 		}
-		if late {
-			return nil, fmt.Errorf("no answer within %s; check that they run, without --dry-run, and that they and their roles are of this version of Slipway "+
-				"(slipway up and slipway controllers --install update the roles)", answerTimeout)
-		}
-	}
+		return "answers are missing", nil
+	})
+	return data, err
 }
 
 func hasAllAnswers(data map[string]string, count int) bool {
@@ -110,13 +112,14 @@ func create(ctx context.Context, target client.Client, questions []probe.Questio
 	if err != nil {
 		return "", fmt.Errorf("encode the questions: %w", err)
 	}
-	var other types.UID
+	var own, other types.UID
 	var since time.Time
-	for {
+	err = operations.Wait{Limit: operations.Forever, Interval: pollInterval}.Until(ctx, func(ctx context.Context) (string, error) {
 		asked := newConfigMap()
 		asked.Object["data"] = map[string]any{probe.QuestionsKey: string(text)}
 		if err := target.Create(ctx, asked); err == nil {
-			return asked.GetUID(), nil
+			own = asked.GetUID()
+			return "", nil
 		} else if !apierrors.IsAlreadyExists(err) {
 			return "", fmt.Errorf("create ConfigMap %s in %s: %w", probe.Name, metav1.NamespaceSystem, err)
 		}
@@ -133,10 +136,9 @@ func create(ctx context.Context, target client.Client, questions []probe.Questio
 				return "", fmt.Errorf("delete ConfigMap %s of an earlier move: %w", probe.Name, err)
 			}
 		}
-		if err := pause(ctx); err != nil {
-			return "", err
-		}
-	}
+		return "another command is asking", nil
+	})
+	return own, err
 }
 
 // read returns the ConfigMap; without a UID if it does not exist.
@@ -153,13 +155,4 @@ func newConfigMap() *unstructured.Unstructured {
 	return &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"namespace": metav1.NamespaceSystem, "name": probe.Name},
 	}}
-}
-
-func pause(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(pollInterval):
-		return nil
-	}
 }

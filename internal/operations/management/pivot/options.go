@@ -10,7 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -19,8 +21,9 @@ type Options struct {
 	// Source is the management cluster, and Target the workload cluster of the Cluster with this Key. Neither has a cache.
 	Source, Target client.Client
 	Key            types.NamespacedName
-	// TargetName is as for a move.
-	TargetName string
+	// The watches and TargetName are as for a move.
+	WatchSource, WatchTarget move.Watch
+	TargetName               string
 	// Update means that both are the same cluster, which manages itself already.
 	Update bool
 	// Image is in a registry. If it is empty, the image is made from Program, which has this Version.
@@ -55,19 +58,11 @@ const statusDelay = 30 * time.Second
 
 // await repeats a check until it names nothing that is pending.
 func (o Options) await(ctx context.Context, check func() (pending string, err error)) error {
-	for began := time.Now(); ; {
-		pending, err := check()
-		if err != nil || pending == "" {
-			return err
-		}
-		if waited := time.Since(began); waited >= o.Patience || o.DryRun && waited >= statusDelay {
-			return fmt.Errorf("%s; repeat the command when that is resolved", pending)
-		}
-		o.Detail(pending)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Second):
-		}
+	if o.DryRun {
+		o.Patience = min(o.Patience, statusDelay)
 	}
+	return operations.Wait{
+		Limit: o.Patience, Interval: time.Second, Report: o.Detail,
+		Late: func(pending string) error { return fmt.Errorf("%s; repeat the command when that is resolved", pending) },
+	}.Until(ctx, func(context.Context) (string, error) { return check() })
 }

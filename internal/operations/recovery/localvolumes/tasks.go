@@ -17,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -113,20 +112,18 @@ func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, 
 
 // follow outlasts a restart of the management cluster.
 func (t Tasks) follow(ctx context.Context, task *storagev1.VolumeTask, stuck func() bool) error {
-	answered := time.Now()
-	return wait.PollUntilContextCancel(ctx, 150*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+	wait := operations.Wait{Limit: operations.Forever, Interval: 150 * time.Millisecond, Outage: 2 * time.Minute}
+	return wait.Until(ctx, func(ctx context.Context) (string, error) {
 		current := &storagev1.VolumeTask{}
-		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(task), current); apierrors.IsNotFound(err) || err != nil && time.Since(answered) > 2*time.Minute {
-			return false, err
-		} else if err != nil {
-			return false, nil
+		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(task), current); err != nil {
+			return "", err
 		}
-		*task, answered = *current, time.Now()
-		ended := volumetasks.Step(task.Status.Step).Ended() || stuck()
-		if !ended && task.Status.Step != "" {
+		if *task = *current; volumetasks.Step(task.Status.Step).Ended() || stuck() {
+			return "", nil
+		} else if task.Status.Step != "" {
 			t.Report(task.Status)
 		}
-		return ended, nil
+		return "the task runs", nil
 	})
 }
 
