@@ -11,13 +11,13 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
-	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 )
 
 // Nodes reads the machines of built-in providers.
@@ -68,11 +68,15 @@ func clusterOfMachine(_ context.Context, _ engine.Reader, object client.Object) 
 }
 
 func watchedMachineFields(object client.Object) string {
-	machine := object.(*clusterv1.Machine)
-	if !matters(machine) || !hasJoined(machine) {
-		return machine.Annotations[healing.RecordAnnotation]
+	m := Machine{Machine: object.(*clusterv1.Machine)}
+	switch {
+	case m.record().Active() || m.has(healing.Condition):
+		return fmt.Sprint(m.Generation, m.Annotations, m.Status.NodeRef, m.Status.Conditions)
+	case !matters(m.Machine) || !hasJoined(m.Machine):
+		return m.Annotations[healing.RecordAnnotation]
 	}
-	return fmt.Sprint(machine.Generation, machine.Annotations, failing(machine) == nil, conditions.Find(machine.Status.Conditions, healing.Condition) == nil)
+	return fmt.Sprint(m.Generation, m.Annotations, failing(m.Machine) == nil, m.hasEtcd(), machines.ServesAPI(m.Machine),
+		m.has(controlplanev1.APIServerPodHealthyCondition))
 }
 
 func clusterOfHost(_ context.Context, _ engine.Reader, host client.Object) []engine.Key {

@@ -12,6 +12,7 @@ var Kind = &core.Kind{
 	Name: "rebuilds", SeedsInCI: 1, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
 	Regressions: []uint64{
 		7, // a rebuild took the place of the only learner, for which a kubeadm join was waiting
+		8, // a change in the conditions of a healthy member triggered no plan
 	},
 }
 
