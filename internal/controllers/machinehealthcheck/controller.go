@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -49,6 +50,8 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineHealthCheckStatus
 		Plan:        Plan,
 		Invariants:  invariants,
 		Concurrency: 50,
+		// No controller reads them, and they change with each new Machine.
+		DebouncedStatusFields: []string{"expectedMachines", "currentHealthy", "remediationsAllowed", "targets"},
 	}
 }
 
@@ -61,7 +64,7 @@ func otherHealthChecks(ctx context.Context, reader engine.Reader, object client.
 	}
 	return healthChecksWhere(ctx, reader, healthCheck.Namespace, func(other *clusterv1.MachineHealthCheck) bool {
 		return other.Name != healthCheck.Name && other.Spec.ClusterName == healthCheck.Spec.ClusterName
-	})
+	}, indexes.ForCluster(healthCheck.Spec.ClusterName))
 }
 
 // healthChecksOfMachine returns all MachineHealthChecks of the cluster, because the ones that no longer select a Machine have
@@ -98,11 +101,14 @@ func healthChecksOfRequest(ctx context.Context, reader engine.Reader, request cl
 }
 
 func healthChecksOfClusterName(ctx context.Context, reader engine.Reader, namespace, clusterName string) []engine.Key {
-	return healthChecksWhere(ctx, reader, namespace, func(h *clusterv1.MachineHealthCheck) bool { return h.Spec.ClusterName == clusterName })
+	return healthChecksWhere(ctx, reader, namespace, func(h *clusterv1.MachineHealthCheck) bool { return h.Spec.ClusterName == clusterName },
+		indexes.ForCluster(clusterName))
 }
 
-func healthChecksWhere(ctx context.Context, reader engine.Reader, namespace string, matches func(*clusterv1.MachineHealthCheck) bool) []engine.Key {
-	return engine.KeysWhere(ctx, reader, &clusterv1.MachineHealthCheckList{}, matches, client.InNamespace(namespace))
+func healthChecksWhere(ctx context.Context, reader engine.Reader, namespace string, matches func(*clusterv1.MachineHealthCheck) bool,
+	options ...client.ListOption,
+) []engine.Key {
+	return engine.KeysWhere(ctx, reader, &clusterv1.MachineHealthCheckList{}, matches, append(options, client.InNamespace(namespace))...)
 }
 
 // watchedClusterFields returns the fields that determine whether and since when Machines are checked.

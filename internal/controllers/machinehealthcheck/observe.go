@@ -107,7 +107,8 @@ func observeMachines(ctx context.Context, reader engine.Reader, snapshot *Snapsh
 
 func observeOthers(ctx context.Context, reader engine.Reader, snapshot *Snapshot) error {
 	list := &clusterv1.MachineHealthCheckList{}
-	if err := reader.List(ctx, list, client.InNamespace(snapshot.HealthCheck.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+	ofCluster := indexes.ForCluster(snapshot.HealthCheck.Spec.ClusterName)
+	if err := reader.List(ctx, list, client.InNamespace(snapshot.HealthCheck.Namespace), ofCluster, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list MachineHealthChecks: %w", err)
 	}
 	for i := range list.Items {
