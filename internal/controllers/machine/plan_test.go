@@ -8,11 +8,9 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/test/plantest"
 )
@@ -55,20 +53,6 @@ func TestIsSyncedToNode(t *testing.T) {
 	} {
 		if got := isSyncedToNode(key); got != want {
 			t.Errorf("goesToNode(%q) = %t, want %t", key, got, want)
-		}
-	}
-}
-
-func TestReservedProviderIDWaitsForBootstrapData(t *testing.T) {
-	for _, test := range []struct {
-		id, want string
-		data     *string
-	}{{"in-memory://a", "", nil}, {"in-memory://a", "in-memory://a", new("a")}, {"slipway://a", "slipway://a", nil}} {
-		s := Snapshot{Machine: &clusterv1.Machine{}}
-		s.Machine.Spec.Bootstrap.DataSecretName = test.data
-		s.Infrastructure.Object = &contract.Object{Unstructured: &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"providerID": test.id}}}}
-		if got := newState(s).providerID; got != test.want {
-			t.Errorf("%+v: the Machine gets %q", test, got)
 		}
 	}
 }

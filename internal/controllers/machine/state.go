@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -55,7 +54,7 @@ func newState(snapshot Snapshot) state {
 		hasNode:         snapshot.Node.Value != nil || machine.Status.NodeRef.IsDefined() || mayHaveNode(snapshot),
 		clusterDeleting: snapshot.Cluster == nil || snapshot.Cluster.DeletionTimestamp != nil || controlPlane.Deleting,
 	}
-	if s.infrastructure != nil && s.infrastructure.ProviderID() != "" && !isOnlyReserved(s) {
+	if s.infrastructure != nil && s.infrastructure.ProviderID() != "" {
 		s.providerID = s.infrastructure.ProviderID()
 	}
 	unknown := snapshot.Infrastructure.Object == nil && snapshot.Infrastructure.Err != "" && !snapshot.Infrastructure.NoKind
@@ -85,13 +84,6 @@ func newState(snapshot Snapshot) state {
 		started.WaitForNodeVolumeDetachStartTime, machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds, over || !s.deleting)
 	s.awaitsRestore = restoring && !s.drain.over
 	return s
-}
-
-// isOnlyReserved reports whether a machine in memory has its provider ID from its creation, and still lacks the data to start. On a Machine,
-// the ID means that the host exists, so it gets the ID and the name of the data in one write.
-func isOnlyReserved(s state) bool {
-	return !addons.RunsPods(s.infrastructure.ProviderID()) && !s.infrastructure.Provisioned() &&
-		s.Machine.Spec.Bootstrap.DataSecretName == nil && dataSecretName(s) == ""
 }
 
 // unknownNodeTimeout limits the wait for a connection that may never return, for a Node that may never have existed.

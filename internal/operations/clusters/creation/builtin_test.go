@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
@@ -53,6 +54,9 @@ func TestBuiltinClassesHaveTheDefaultsOfTheCommand(t *testing.T) {
 		builtin.Memory: {}} {
 		spec, cluster, objects := ofBuiltin(t, name, request, ClassChoices{})
 		got, want := &controlplanev1.KubeadmControlPlane{}, controlPlaneManifest(spec)
+		if name == builtin.Memory { // version 1 of this class has its own keys, and never changes
+			want.Spec.KubeadmConfigSpec.ClusterConfiguration = bootstrapv1.ClusterConfiguration{EncryptionAlgorithm: bootstrapv1.EncryptionAlgorithmECDSAP256}
+		}
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(objects.ControlPlane.Object, got); err != nil ||
 			!reflect.DeepEqual(got.Spec.KubeadmConfigSpec, want.Spec.KubeadmConfigSpec) || hardening.Requested(got) != hardening.Requested(want) {
 			t.Errorf("%s: %v: %v", name, objects.ControlPlane, err)

@@ -19,10 +19,14 @@ func (p Spec) controlPlaneMeta() metav1.ObjectMeta {
 	return meta
 }
 
-// KeepDefaults copies that request from an existing control plane, which an earlier version may have created.
+// KeepDefaults copies that request, and the choice of keys in memory, from an existing control plane, which an earlier version may have created.
 func KeepDefaults(object, live *unstructured.Unstructured) {
 	if object.GroupVersionKind() != clustertree.KubeadmControlPlaneKind {
 		return
+	}
+	path := []string{"spec", "kubeadmConfigSpec", "clusterConfiguration"}
+	if has, _, _ := unstructured.NestedMap(live.Object, path...); !hardening.Requested(object) && len(has) == 1 && has["encryptionAlgorithm"] != nil {
+		_ = unstructured.SetNestedMap(object.Object, has, path...) // its parents are maps
 	}
 	object.SetAnnotations(nil) // the manifest has no others
 	if value, found := live.GetAnnotations()[hardening.Annotation]; found {

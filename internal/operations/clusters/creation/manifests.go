@@ -204,10 +204,6 @@ func withInMemoryBackend(object *unstructured.Unstructured, spec ...string) *uns
 func controlPlaneManifest(p Spec) *controlplanev1.KubeadmControlPlane {
 	_, template := p.infrastructureKinds()
 	configuration := bootstrapv1.ClusterConfiguration{APIServer: bootstrapv1.APIServer{CertSANs: slices.Concat(localNames, p.CertNames)}}
-	if p.InMemory {
-		// Generating ECDSA keys is fast.
-		configuration = bootstrapv1.ClusterConfiguration{EncryptionAlgorithm: bootstrapv1.EncryptionAlgorithmECDSAP256}
-	}
 	return &controlplanev1.KubeadmControlPlane{
 		ObjectMeta: p.controlPlaneMeta(),
 		Spec: controlplanev1.KubeadmControlPlaneSpec{

@@ -7,8 +7,10 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
@@ -81,4 +83,11 @@ func clusterFacts(object client.Object) string {
 	}
 	paused := cluster.Spec.Paused != nil && *cluster.Spec.Paused
 	return fmt.Sprint(paused, ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false))
+}
+
+// complete leaves a DevMachine in a container to its own controller.
+func complete(object *unstructured.Unstructured) {
+	if _, inMemory, _ := unstructured.NestedFieldNoCopy(object.Object, "spec", "backend", "inMemory"); inMemory {
+		controllerutil.AddFinalizer(object, infrav1.DevMachineFinalizer)
+	}
 }

@@ -3,7 +3,6 @@
 package devmachine
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -22,21 +21,11 @@ func TestPlan(t *testing.T) {
 }
 
 func TestComplete(t *testing.T) {
-	for _, test := range []struct{ backend, owner, id string }{
-		{`{"inMemory":{}}`, "Machine", "in-memory://a"},
-		{`{"inMemory":{"vm":{"provisioning":{"startupDuration":"1s"}}}}`, "Machine", ""},
-		{`{"inMemory":{}}`, "DevMachinePool", ""},
-		{`{"docker":{}}`, "Machine", ""},
-	} {
-		const text = `{"kind":"DevMachine","metadata":{"name":"a","ownerReferences":[{"kind":%q,"controller":true}]},"spec":{"backend":%s}}`
-		object := &unstructured.Unstructured{}
-		if err := object.UnmarshalJSON(fmt.Appendf(nil, text, test.owner, test.backend)); err != nil {
-			t.Fatal(err)
-		}
-		complete(object)
-		id, _, _ := unstructured.NestedString(object.Object, "spec", "providerID")
-		if id != test.id || slices.Contains(object.GetFinalizers(), infrav1.DevMachineFinalizer) != (id != "") {
-			t.Errorf("%+v: got %v", test, object.Object)
+	for backend, want := range map[string]bool{"inMemory": true, "docker": false} {
+		spec := map[string]any{"backend": map[string]any{backend: map[string]any{}}}
+		object := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
+		if complete(object); len(spec) != 1 || slices.Contains(object.GetFinalizers(), infrav1.DevMachineFinalizer) != want {
+			t.Errorf("%s: got %v", backend, object.Object)
 		}
 	}
 }
