@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -141,13 +142,12 @@ func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags move
 	if namespace := options.Selection.Namespace; namespace != "" && apierrors.IsNotFound(own.Get(ctx, client.ObjectKey{Name: namespace}, &corev1.Namespace{})) {
 		return options, fmt.Errorf("the source has no namespace %q; list its clusters with: slipway get clusters -A", namespace)
 	}
-	options.Source = moveprobe.ForEarlierRoles(own)
+	options.Source, options.WatchSource = moveprobe.ForEarlierRoles(own), m.watch
 	if flags.toFile != "" {
 		options.TargetName, err = filepath.Abs(flags.toFile)
 	}
 	if flags.to != "" {
-		options.Target, options.TargetName, err = connectMoveTarget(ctx, flags.to, flags.toContext)
-		options.Target = moveprobe.ForEarlierRoles(options.Target)
+		err = connectMoveTarget(ctx, flags.to, flags.toContext, &options)
 		if err != nil && flags.rollback {
 			err = withHint(err, "To roll back without the target: %s", flags.without("to").without("to-context").commandLine())
 		}
@@ -167,17 +167,26 @@ func (t *tool) moveSelection(ctx context.Context, m *managementCluster, flags mo
 }
 
 // connectMoveTarget uses only the given file: neither $KUBECONFIG nor the kubeconfig of slipway up.
-func connectMoveTarget(ctx context.Context, kubeconfig, contextName string) (c client.Client, name string, err error) {
+func connectMoveTarget(ctx context.Context, kubeconfig, contextName string, options *move.Options) error {
 	loaded, err := kubeconfigSource{paths: []string{kubeconfig}, origin: originTo, explicit: true}.loadConfig(contextName)
 	if err != nil {
-		return nil, "", err
+		return err
 	}
 	m, err := connectTo(ctx, loaded.Config, originTo)
 	if err != nil {
-		return nil, "", err
+		return err
 	}
-	c, err = m.moveClient()
-	return c, move.ServerName(m.config.Host), err
+	c, err := m.moveClient()
+	options.Target, options.WatchTarget, options.TargetName = moveprobe.ForEarlierRoles(c), m.watch, move.ServerName(m.config.Host)
+	return err
+}
+
+func (m *managementCluster) watch(ctx context.Context, list client.ObjectList, options ...client.ListOption) (watch.Interface, error) {
+	c, err := client.NewWithWatch(m.config, client.Options{Scheme: m.client.Scheme(), Mapper: m.client.RESTMapper()})
+	if err != nil {
+		return nil, err
+	}
+	return c.Watch(ctx, list, options...)
 }
 
 // moveClient returns a client for a side of a move.

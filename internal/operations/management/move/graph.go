@@ -3,19 +3,11 @@
 package move
 
 import (
-	"context"
-	"fmt"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
-
-const pageSize = 1000
 
 // graph has the objects of one side, and the links between them.
 type graph struct {
@@ -37,41 +29,6 @@ type graph struct {
 
 	units  []*unit
 	unitOf map[*object]*unit
-}
-
-// load reads one namespace, or all if it is empty or its objects need others. Kinds that the server lacks have no objects.
-func load(ctx context.Context, c client.Client, kinds []Kind, namespace string) (*graph, error) {
-	var objects []*object
-	served := map[schema.GroupKind]bool{}
-	builtIn := []Kind{{GroupVersionKind: secretKind, Namespaced: true}, {GroupVersionKind: configMapKind, Namespaced: true}}
-	for _, kind := range slices.Concat(kinds, builtIn) {
-		options := &client.ListOptions{Limit: pageSize}
-		if kind.Namespaced {
-			options.Namespace = namespace
-		}
-		for more := true; more; more = options.Continue != "" {
-			page := &unstructured.UnstructuredList{}
-			page.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-			if err := c.List(ctx, page, options); meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
-				break
-			} else if apierrors.IsForbidden(err) && kind.GroupKind() == extensionKind.GroupKind() {
-				break // they do not move, so roles for moves need not name them
-			} else if err != nil {
-				return nil, fmt.Errorf("list the objects of kind %s: %w", kind.Kind, err)
-			}
-			for i := range page.Items {
-				page.Items[i].SetGroupVersionKind(kind.GroupVersionKind)
-				objects = append(objects, &page.Items[i])
-			}
-			options.Continue, served[kind.GroupKind()] = page.GetContinue(), true
-		}
-	}
-	g := newGraph(kinds, objects)
-	g.served = served
-	if namespace != "" && g.leaves(namespace) {
-		return load(ctx, c, kinds, "")
-	}
-	return g, nil
 }
 
 func newGraph(kinds []Kind, objects []*object) *graph {

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -26,6 +27,9 @@ type mover struct {
 	// from and to are the ids of the two sides, and source and target their objects as last read.
 	from, to       string
 	source, target *graph
+	// batch has the jobs that move now. The lists are kept only in a move of several batches.
+	batch                    []*job
+	sourceLists, targetLists map[scope]*listing
 	// namespaces has the namespaces that are known to exist in the target, or to be missing there.
 	namespaces map[string]bool
 	// ownerLocks has a *sync.Mutex for the key of each object whose owners change.
@@ -81,7 +85,8 @@ func (m *mover) identify(ctx context.Context, c client.Client) (string, error) {
 }
 
 func (m *mover) loadSource(ctx context.Context) error {
-	g, err := load(ctx, m.Source, m.Kinds, m.Selection.Namespace)
+	originals, _ := m.pausedObjects()
+	g, err := reader{m.Source, m.WatchSource, m.sourceLists}.load(ctx, m.Kinds, m.Selection.Namespace, originals)
 	if err != nil {
 		return fmt.Errorf("source: %w", err)
 	}
@@ -94,12 +99,26 @@ func (m *mover) loadTarget(ctx context.Context) error {
 	if slices.ContainsFunc(m.source.objects, func(o *object) bool { return o.GetNamespace() != "" && o.GetNamespace() != namespace }) {
 		namespace = ""
 	}
-	g, err := load(ctx, m.Target, m.Kinds, namespace)
+	_, copies := m.pausedObjects()
+	g, err := reader{m.Target, m.WatchTarget, m.targetLists}.load(ctx, m.Kinds, namespace, copies)
 	if err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
 	m.target = g
 	return m.checkMarks("target", g)
+}
+
+// pausedObjects returns the members of the batch, and the copies that the move has made of them.
+func (m *mover) pausedObjects() (originals, copies []*object) {
+	for _, j := range where(healthy(m.batch), func(j *job) bool { return j.state == Interrupted }) {
+		originals = append(originals, j.members...)
+		for _, o := range j.members {
+			if copied := j.copies[o.GetUID()]; copied != nil && lifecycle.FirstUID(copied) == lifecycle.FirstUID(o) {
+				copies = append(copies, copied)
+			}
+		}
+	}
+	return originals, copies
 }
 
 // addJobs adds a job for each selected unit of the source that is accepted.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
@@ -44,6 +45,8 @@ type Options struct {
 	// Source and Target have no cache. One of them is nil for a file.
 	Source, Target client.Client
 	Selection      Selection
+	// WatchSource and WatchTarget may be nil. Each batch then lists all objects again.
+	WatchSource, WatchTarget Watch
 	// TargetName is the URL of the target's server or the path of the file, for users who look for a Cluster in the source.
 	TargetName string
 	// DryRun stops after the checks.
@@ -105,10 +108,6 @@ func (o *Options) setDefaults() {
 }
 
 func sleep(ctx context.Context, duration time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(duration):
-		return nil
-	}
+	operations.Sleep(ctx, duration)
+	return ctx.Err()
 }

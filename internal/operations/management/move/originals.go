@@ -22,6 +22,9 @@ import (
 // collectionTimeout keeps a suspended command from deleting by an old list. The server deletes a collection by names, not by UIDs.
 const collectionTimeout = 15 * time.Second
 
+// maxCollectedFleet is the number of clusters in a namespace up to which collections are deleted.
+const maxCollectedFleet = 10 * clustersInBatch
+
 // collectedKinds are deleted with one request for several clusters, in this order: dependents first. Their controllers add no finalizer
 // to a paused object, which is not known of other providers.
 var collectedKinds = []string{
@@ -44,9 +47,13 @@ func (m *mover) removeBatch(ctx context.Context, jobs []*job) error {
 	for _, j := range jobs {
 		byNamespace[j.root.GetNamespace()] = append(byNamespace[j.root.GetNamespace()], j)
 	}
+	fleets := map[string]int{}
+	for _, cluster := range ofKind(m.source.objects, clusterKind) {
+		fleets[cluster.GetNamespace()]++
+	}
 	for _, j := range jobs {
-		// A collection costs the server three lists of its namespace, which one cluster is not worth.
-		if len(clusterNames(byNamespace[j.root.GetNamespace()])) > 1 {
+		// A collection costs the server three lists of its namespace, which neither one cluster nor a small part of a fleet is worth.
+		if namespace := j.root.GetNamespace(); len(clusterNames(byNamespace[namespace])) > 1 && fleets[namespace] <= maxCollectedFleet {
 			collected[j] = collectable(j.unit)
 		}
 	}

@@ -125,7 +125,11 @@ func (m *mover) moveInBatches(ctx context.Context, jobs []*job) error {
 		size = clustersInBatch
 	}
 	jobs = append(where(jobs, func(j *job) bool { return j.state == Interrupted }), where(jobs, func(j *job) bool { return j.state != Interrupted })...)
+	if len(jobs) > size {
+		m.sourceLists, m.targetLists = map[scope]*listing{}, map[scope]*listing{}
+	}
 	for _, batch := range inBatches(jobs, size) {
+		m.batch = batch
 		if err := m.each(ctx, batch, m.rereadRoot); err != nil {
 			return err
 		}

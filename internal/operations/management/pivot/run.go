@@ -63,7 +63,7 @@ func Run(ctx context.Context, o Options) (report move.Report, err error) {
 
 func (o Options) moveOptions() move.Options {
 	return move.Options{
-		Source: moveprobe.ForEarlierRoles(o.Source), Target: o.Target,
+		Source: moveprobe.ForEarlierRoles(o.Source), Target: o.Target, WatchSource: o.WatchSource, WatchTarget: o.WatchTarget,
 		Probe: moveprobe.Check, Progress: o.Detail, Patience: o.Patience, AcceptChanges: o.AcceptChanges, HostsFollow: true,
 		TargetName: o.TargetName,
 	}
