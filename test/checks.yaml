@@ -155,7 +155,7 @@ shards:
   steps:
   - {name: host, run: make test-vm RUN=TestHost, tests: [test/vm TestHost]}
 - name: packages
-  prepare: make binaries dist
+  prepare: make images dist
   steps:
   - {name: same checksums, run: make test-dist}
   - {name: install, run: make test-install, tests: [test/install TestInstalledPackage, test/install TestEmptyRoot]}

@@ -196,7 +196,7 @@ func (b build) debianFiles(program, documents tree) (tree, error) {
 const description = `operate Kubernetes clusters with Kubernetes
  Slipway creates, scales, upgrades, repairs and deletes Kubernetes clusters.
  They are described by objects in a management cluster, in the format of
- Cluster API, and run in containers or in memory.`
+ Cluster API, and run on existing hosts, in containers or in memory.`
 
 // controlFields returns the fields of the control file. Programs are statically linked, so they depend on nothing.
 func (b build) controlFields() []string {

@@ -3,6 +3,8 @@
 // Command pins reports pinned versions that have been outdated for long: direct requirements of all Go
 // modules, the pinned releases of internal/nodeimage/releases, and the Debian release of the images. It is a report
 // for maintainers and never fails, not even without a network.
+//
+// With -verify it instead downloads pinned files, and fails unless each has its checksum.
 package main
 
 import (
@@ -22,7 +24,16 @@ const limit = 90 * time.Second
 
 func main() {
 	days := flag.Int("days", 60, "report pins for which a newer version has existed for more days than this")
+	list := flag.String("verify", "", "download each file in this list of checksums, and compare it")
+	mirror := flag.String("mirror", "", "URL of a mirror for -verify, in place of the official hosts")
 	flag.Parse()
+	if *list != "" {
+		if err := verify(context.Background(), os.Stdout, *list, *mirror); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	outdated, problems := findOutdated(ctx, ".", time.Now())

@@ -20,7 +20,7 @@ import (
 const (
 	// packageVariable contains the path of the .deb.
 	packageVariable = "SLIPWAY_TEST_INSTALL"
-	// binariesVariable contains a folder with compiled binaries, of which the mirror's archives are made.
+	// binariesVariable contains a folder with compiled binaries, of which the mirror's archives are made. With "official" there is no mirror.
 	binariesVariable = "SLIPWAY_TEST_INSTALL_BINARIES"
 )
 
@@ -29,29 +29,24 @@ func TestInstalledPackage(t *testing.T) {
 	if deb == "" {
 		t.Skipf("creates containers: set %s to the path of the .deb, and %s", packageVariable, binariesVariable)
 	}
-	mirror, err := mirrortest.New(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
+	mounts := append(goMounts(t), filepath.Dir(deb)+":/packages:ro")
+	mirror := newMirror(t)
+	if mirror != nil {
+		mounts = append(mounts, mirror.ChecksumsFile()+":/checksums.txt:ro")
 	}
-	if err := mirror.AddBuilt(os.Getenv(binariesVariable)); err != nil {
-		t.Fatal(err)
-	}
-	server := httptest.NewServer(mirrortest.Serve(mirror.Dir(), mirrortest.Faults{}))
-	defer server.Close()
-
-	m := newMachine(t, append(goMounts(t), filepath.Dir(deb)+":/packages:ro", mirror.ChecksumsFile()+":/checksums.txt:ro")...)
-	m.useMirror(server)
+	m := newMachine(t, mounts...)
+	stopMirror := m.useMirror(mirror)
 	putImagesAside(t)
 	m.root("apt-get update --quiet --quiet")
 	m.root("apt-get install --quiet --quiet --yes --no-install-recommends ca-certificates /packages/" + filepath.Base(deb))
 	m.user("slipway version")
 
-	m.createCluster("with official releases from a mirror")
+	m.createCluster("with downloaded releases")
 	m.user("du --summarize --block-size=1MB ~/.cache/slipway/*")
 	m.removeCluster()
 
 	// Without a name server and a mirror, only the cache and the package are left.
-	server.Close()
+	stopMirror()
 	m.environment = m.environment[:1]
 	m.root("cp /etc/resolv.conf /root/ && echo nameserver 127.0.0.1 >/etc/resolv.conf")
 	removeImages(t)
@@ -66,17 +61,38 @@ func TestInstalledPackage(t *testing.T) {
 	}
 
 	m.root("cat /root/resolv.conf >/etc/resolv.conf")
-	server = httptest.NewServer(mirrortest.Serve(mirror.Dir(), mirrortest.Faults{}))
-	defer server.Close()
-	m.useMirror(server)
+	m.useMirror(mirror)
 	removeImages(t)
 	m.goInstall()
 	m.createCluster("from go install")
 	m.removeCluster()
 }
 
-func (m *machine) useMirror(server *httptest.Server) {
-	m.environment = []string{"SLIPWAY_DOCKER_ISOLATED=true", "SLIPWAY_MIRROR=" + server.URL, "SLIPWAY_CHECKSUMS=/checksums.txt"}
+// newMirror returns nil for the official hosts.
+func newMirror(t *testing.T) *mirrortest.Mirror {
+	t.Helper()
+	if os.Getenv(binariesVariable) == "official" {
+		return nil
+	}
+	mirror, err := mirrortest.New(t.TempDir())
+	if err == nil {
+		err = mirror.AddBuilt(os.Getenv(binariesVariable))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return mirror
+}
+
+func (m *machine) useMirror(mirror *mirrortest.Mirror) (stop func()) {
+	m.environment = []string{"SLIPWAY_DOCKER_ISOLATED=true"}
+	if mirror == nil {
+		return func() {}
+	}
+	server := httptest.NewServer(mirrortest.Serve(mirror.Dir(), mirrortest.Faults{}))
+	m.t.Cleanup(server.Close)
+	m.environment = append(m.environment, "SLIPWAY_MIRROR="+server.URL, "SLIPWAY_CHECKSUMS=/checksums.txt")
+	return server.Close
 }
 
 // createCluster creates a management cluster and a cluster, and measures the time.
