@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"strconv"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -83,46 +82,19 @@ func (f Fleet) completeClusters(ctx context.Context) (map[string]bool, error) {
 	return whole, nil
 }
 
-// write writes the incomplete clusters concurrently. It stops at the first error.
+// write writes the incomplete clusters one after the other, as create cluster would.
 func (f Fleet) write(ctx context.Context, manifests Manifests, whole map[string]bool) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	numbers := make(chan int)
-	var writers sync.WaitGroup
-	var mu sync.Mutex
-	done := 0
-	for range fleetWorkers {
-		writers.Go(func() {
-			for number := range numbers {
-				objects := manifests(ClusterName(f.Name, number))
-				objects[0].SetLabels(map[string]string{fleetLabel: f.Name})
-				claim(objects)
-				if _, err := creation.Write(ctx, f.Client, objects); err != nil {
-					cancel(err)
-					return
-				}
-				mu.Lock()
-				done++
-				f.Progress(strconv.Itoa(done))
-				mu.Unlock()
-			}
-		})
-	}
-	waiting, stop := context.WithTimeout(ctx, f.Wait)
-	defer stop()
-	pending := &pendingClusters{Fleet: f, names: map[string]bool{}}
-	for number := 1; number <= f.Clusters && ctx.Err() == nil; number++ {
+	for number := 1; number <= f.Clusters; number++ {
 		name := ClusterName(f.Name, number)
 		if whole[name] {
 			continue
 		}
-		pending.add(waiting, name)
-		select {
-		case numbers <- number:
-		case <-ctx.Done():
+		objects := manifests(name)
+		objects[0].SetLabels(map[string]string{fleetLabel: f.Name})
+		if _, err := creation.Write(ctx, f.Client, objects); err != nil {
+			return err
 		}
+		f.Progress(strconv.Itoa(number))
 	}
-	close(numbers)
-	writers.Wait()
-	return context.Cause(ctx)
+	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -18,21 +17,6 @@ import (
 
 // Manifests returns the objects of one cluster of a fleet, the Cluster first.
 type Manifests func(name string) []*unstructured.Unstructured
-
-// claim adds the metadata that the controllers would write first. Cluster API's managers remove the same finalizers.
-func claim(objects []*unstructured.Unstructured) {
-	for _, object := range objects {
-		switch object.GroupVersionKind() {
-		case clustertree.ClusterKind:
-			object.SetFinalizers([]string{clusterv1.ClusterFinalizer})
-		case clustertree.KubeadmControlPlaneKind:
-			object.SetFinalizers([]string{controlplanev1.KubeadmControlPlaneFinalizer})
-		case clustertree.MachineDeploymentKind:
-			object.SetFinalizers([]string{clusterv1.MachineDeploymentFinalizer})
-			_ = unstructured.SetNestedField(object.Object, "1", "metadata", "annotations", clusterv1.RevisionAnnotation) // its parents are maps
-		}
-	}
-}
 
 // OfSpec returns the manifests of clusters without a class.
 func OfSpec(spec creation.Spec) Manifests {

@@ -4,7 +4,6 @@ package simulatedfleet
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -12,6 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // WaitUntilAvailable waits for all clusters of the fleet.
@@ -31,7 +32,7 @@ func (f Fleet) WaitUntilDeleted(ctx context.Context) error {
 func countAvailable(list []clusterv1.Cluster) int {
 	available := 0
 	for i := range list {
-		if isAvailable(&list[i]) {
+		if conditions.HasStatus(list[i].Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue) {
 			available++
 		}
 	}
@@ -40,40 +41,23 @@ func countAvailable(list []clusterv1.Cluster) int {
 
 // poll lists the clusters of a fleet until count reports that all are done.
 func (f Fleet) poll(ctx context.Context, count func([]clusterv1.Cluster) (done, of int)) error {
-	waiting, cancel := context.WithTimeout(ctx, f.Wait)
-	defer cancel()
-	// Resource version 0 allows an answer from a watch cache, if the server has one. Only the final check
-	// needs the latest state.
-	latest := false
-	for failures, pause := 0, firstFleetPollInterval; ; pause = min(pause*5/4, fleetPollInterval) {
-		began := time.Now()
-		options := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
-		if latest {
-			options.Raw = nil
-		}
-		list, err := f.List(waiting, options)
-		if err != nil {
-			if failures++; failures > maxFleetPollFailures && waiting.Err() == nil {
-				return err
-			}
-		} else {
-			failures = 0
-			done, of := count(list)
-			if done >= of && latest {
-				return nil
-			}
-			if latest = done >= of; latest {
-				continue
-			}
-			f.Progress(fmt.Sprintf("%d of %d", done, of))
-		}
-		select {
-		case <-waiting.Done():
-			if ctx.Err() != nil {
-				return errors.New("interrupted; the controllers continue")
-			}
+	return operations.Wait{
+		Limit: f.Wait, Interval: 2 * time.Second, Rest: 4, Report: f.Progress, Advice: "the controllers continue",
+		Outage: 5 * time.Minute, // a busy server answers late
+		Late: func(string) error {
 			return fmt.Errorf("not finished within %s; the controllers continue, see: slipway get clusters -n %s", f.Wait, f.Name)
-		case <-time.After(max(pause, fleetPollPauseFactor*time.Since(began))): // poll less often if lists take long
+		},
+	}.Until(ctx, func(ctx context.Context) (string, error) {
+		// Resource version 0 allows an answer from a watch cache, if the server has one. Only the final check needs the latest state.
+		for _, version := range []string{"0", ""} {
+			list, err := f.List(ctx, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: version}})
+			if err != nil {
+				return "", err
+			}
+			if done, of := count(list); done < of {
+				return fmt.Sprintf("%d of %d", done, of), nil
+			}
 		}
-	}
+		return "", nil
+	})
 }
