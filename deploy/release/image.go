@@ -3,20 +3,24 @@
 package release
 
 import (
+	"cmp"
 	"compress/gzip"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
-	"github.com/opencontainers/go-digest"
-	"github.com/opencontainers/image-spec/specs-go"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/layout"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
@@ -25,13 +29,6 @@ const user = "65532:65532"
 
 // containerdNameAnnotation names an image for containerd and for Docker's image store that is based on it.
 const containerdNameAnnotation = "io.containerd.image.name"
-
-// blob is a file of the layout, named by its digest. Its content is in memory or at a path.
-type blob struct {
-	descriptor ocispec.Descriptor
-	content    []byte
-	path       string
-}
 
 // WriteImage writes the image of all architectures as one tar archive, and returns its path. The archive is an OCI layout, and
 // has the manifest of "docker save" for engines before version 25, which know only that.
@@ -47,78 +44,57 @@ func WriteImage(o Options) (string, error) {
 		return "", fmt.Errorf("write the controllers' image: %w", err)
 	}
 	defer os.RemoveAll(scratch)
-	var images []image
+	var all v1.ImageIndex = empty.Index
+	var list tarball.Manifest
 	for _, architecture := range slices.Sorted(maps.Keys(o.Programs)) {
-		built, err := buildImage(o, architecture, filepath.Join(scratch, architecture))
+		image, err := buildImage(o, architecture, filepath.Join(scratch, architecture))
 		if err != nil {
 			return "", fmt.Errorf("write the controllers' image for %s: %w", architecture, err)
 		}
-		images = append(images, built)
+		manifest, err := image.Manifest()
+		if err != nil {
+			return "", err
+		}
+		platform := &v1.Platform{OS: "linux", Architecture: architecture}
+		all = mutate.AppendManifests(all, mutate.IndexAddendum{Add: runnable{image}, Descriptor: v1.Descriptor{Platform: platform}})
+		list = append(list, dockerEntry(o, architecture, manifest))
 	}
 	path := filepath.Join(o.Dir, "slipway-controllers-"+o.Version+".tar")
-	return path, writeFile(path, func(w io.Writer) error { return writeLayout(w, o, images) })
+	return path, writeFile(path, func(w io.Writer) error { return writeLayout(w, o, filepath.Join(scratch, "layout"), all, list) })
 }
 
-// image is the image of one architecture.
-type image struct {
-	architecture            string
-	manifest, config, layer blob
-}
+// runnable keeps the library from listing an image as an artifact.
+type runnable struct{ v1.Image }
 
-func buildImage(o Options, architecture, layerPath string) (image, error) {
-	built := image{architecture: architecture}
-	if found, err := Architecture(o.Programs[architecture]); err != nil {
-		return built, err
+func (runnable) ArtifactType() (string, error) { return "", nil }
+
+func buildImage(o Options, architecture, layerPath string) (v1.Image, error) {
+	program := o.Programs[architecture]
+	if found, err := Architecture(program); err != nil {
+		return nil, err
 	} else if found != architecture {
-		return built, fmt.Errorf("%s is a program for %s: build it with GOARCH=%s", o.Programs[architecture], found, architecture)
+		return nil, fmt.Errorf("%s is a program for %s: build it with GOARCH=%s", program, found, architecture)
 	}
-	layer, diffID, err := compressLayer(o, o.Programs[architecture], layerPath)
-	if err != nil {
-		return built, err
-	}
-	built.layer = layer
-	platform := ocispec.Platform{Architecture: architecture, OS: "linux"}
-	built.config, err = jsonBlob(ocispec.MediaTypeImageConfig, ocispec.Image{
-		Created: &o.Created, Platform: platform,
-		Config: ocispec.ImageConfig{
+	// The library would compress a plain file each time that it reads it.
+	unwritten := writeFile(layerPath, func(w io.Writer) error {
+		compressor := gzip.NewWriter(w)
+		return errors.Join(writeRoot(compressor, o, program), compressor.Close())
+	})
+	layer, unread := tarball.LayerFromFile(layerPath, tarball.WithMediaType(types.OCILayer))
+	created := v1.Time{Time: o.Created}
+	base, err := mutate.ConfigFile(mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON), &v1.ConfigFile{
+		Created: created, OS: "linux", Architecture: architecture, RootFS: v1.RootFS{Type: "layers"},
+		Config: v1.Config{
 			User: user, Entrypoint: []string{"/slipway"}, WorkingDir: "/",
 			Labels: map[string]string{
 				ocispec.AnnotationTitle: "slipway-controllers", ocispec.AnnotationVersion: o.Version, ocispec.AnnotationLicenses: "Apache-2.0",
 			},
 		},
-		RootFS:  ocispec.RootFS{Type: "layers", DiffIDs: []digest.Digest{diffID}},
-		History: []ocispec.History{{Created: &o.Created, CreatedBy: "slipway " + o.Version}},
 	})
-	if err != nil {
-		return built, err
+	if err := cmp.Or(unwritten, unread, err); err != nil {
+		return nil, err
 	}
-	built.manifest, err = jsonBlob(ocispec.MediaTypeImageManifest, ocispec.Manifest{
-		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageManifest,
-		Config: built.config.descriptor, Layers: []ocispec.Descriptor{layer.descriptor},
-	})
-	built.manifest.descriptor.Platform = &platform
-	return built, err
-}
-
-// compressLayer writes the image's only layer, and returns it with the digest of its uncompressed archive.
-func compressLayer(o Options, program, path string) (blob, digest.Digest, error) {
-	file, err := os.Create(path)
-	if err != nil {
-		return blob{}, "", err
-	}
-	defer file.Close()
-	packed, unpacked := sha256.New(), sha256.New()
-	compressor := gzip.NewWriter(io.MultiWriter(file, packed))
-	if err := errors.Join(writeRoot(io.MultiWriter(compressor, unpacked), o, program), compressor.Close()); err != nil {
-		return blob{}, "", err
-	}
-	info, err := file.Stat()
-	if err != nil {
-		return blob{}, "", err
-	}
-	sum := digest.NewDigestFromEncoded(digest.SHA256, hex.EncodeToString(packed.Sum(nil)))
-	descriptor := ocispec.Descriptor{MediaType: ocispec.MediaTypeImageLayerGzip, Digest: sum, Size: info.Size()}
-	return blob{descriptor: descriptor, path: path}, digest.NewDigestFromEncoded(digest.SHA256, hex.EncodeToString(unpacked.Sum(nil))), file.Close()
+	return mutate.Append(base, mutate.Addendum{Layer: layer, History: v1.History{Created: created, CreatedBy: "slipway " + o.Version}})
 }
 
 // writeRoot writes the image's files: the program, certificate authorities, and names for its user. There is no shell.
@@ -139,73 +115,33 @@ func writeRoot(w io.Writer, o Options, program string) error {
 	return archive.close()
 }
 
-func jsonBlob(mediaType string, value any) (blob, error) {
-	content, err := json.Marshal(value)
-	return blob{content: content, descriptor: ocispec.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(content), Size: int64(len(content))}}, err
-}
-
-// writeLayout writes an OCI layout: an index that names the image, the image's index of architectures, and their blobs.
-func writeLayout(w io.Writer, o Options, images []image) error {
-	var manifests []ocispec.Descriptor
-	blobs := map[digest.Digest]blob{}
-	for _, one := range images {
-		manifests = append(manifests, one.manifest.descriptor)
-		for _, b := range []blob{one.manifest, one.config, one.layer} {
-			blobs[b.descriptor.Digest] = b
-		}
-	}
-	newIndex := func(of ...ocispec.Descriptor) ocispec.Index {
-		return ocispec.Index{Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex, Manifests: of}
-	}
-	all, err := jsonBlob(ocispec.MediaTypeImageIndex, newIndex(manifests...))
-	if err != nil {
+// writeLayout packs an OCI layout, which the library writes only to a folder. Its index names the image's index of architectures.
+func writeLayout(w io.Writer, o Options, dir string, all v1.ImageIndex, list tarball.Manifest) error {
+	named := v1.Descriptor{Annotations: map[string]string{ocispec.AnnotationRefName: o.tag(), containerdNameAnnotation: ImageName + ":" + o.tag()}}
+	if _, err := layout.Write(dir, mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: all, Descriptor: named})); err != nil {
 		return err
 	}
-	blobs[all.descriptor.Digest] = all
-	named := all.descriptor
-	named.Annotations = map[string]string{ocispec.AnnotationRefName: o.tag(), containerdNameAnnotation: ImageName + ":" + o.tag()}
-	top, err := json.Marshal(newIndex(named))
-	if err != nil {
-		return err
-	}
-	docker, err := dockerManifest(o, images)
-	if err != nil {
-		return err
-	}
+	docker, _ := json.Marshal(list) // plain values
 	archive := newArchive(w, o.Created)
-	archive.file(ocispec.ImageLayoutFile, 0o644, []byte(`{"imageLayoutVersion":"`+ocispec.ImageLayoutVersion+`"}`))
-	archive.file(ocispec.ImageIndexFile, 0o644, top)
 	archive.file("manifest.json", 0o644, docker)
 	archive.folder("blobs/", 0o755)
-	archive.folder("blobs/sha256/", 0o755)
-	for _, sum := range slices.Sorted(maps.Keys(blobs)) {
-		if b := blobs[sum]; b.path != "" {
-			archive.copy(blobPath(sum), 0o644, b.path)
-		} else {
-			archive.file(blobPath(sum), 0o644, b.content)
-		}
+	archive.folder(blobFolder, 0o755)
+	blobs, err := fs.Glob(os.DirFS(dir), blobFolder+"*")
+	for _, name := range append([]string{ocispec.ImageLayoutFile, ocispec.ImageIndexFile}, blobs...) {
+		archive.copy(name, 0o644, filepath.Join(dir, name))
 	}
-	return archive.close()
+	return errors.Join(err, archive.close())
 }
 
-func blobPath(sum digest.Digest) string { return "blobs/sha256/" + sum.Encoded() }
+const blobFolder = "blobs/sha256/"
 
-// dockerManifest returns the manifest of "docker save". A tag names one architecture there: the plain one amd64, because the
+// dockerEntry is for the manifest of "docker save". A tag names one architecture there: the plain one amd64, because the
 // format cannot select the engine's.
-func dockerManifest(o Options, images []image) ([]byte, error) {
-	type entry struct {
-		Config   string
-		RepoTags []string
-		Layers   []string
+func dockerEntry(o Options, architecture string, manifest *v1.Manifest) tarball.Descriptor {
+	name := ImageName + ":" + o.tag()
+	tags := []string{name + "-" + architecture}
+	if architecture == "amd64" || len(o.Programs) == 1 {
+		tags = append([]string{name}, tags...)
 	}
-	var entries []entry
-	for _, one := range images {
-		name := ImageName + ":" + o.tag()
-		tags := []string{name + "-" + one.architecture}
-		if one.architecture == "amd64" || len(images) == 1 {
-			tags = append([]string{name}, tags...)
-		}
-		entries = append(entries, entry{Config: blobPath(one.config.descriptor.Digest), RepoTags: tags, Layers: []string{blobPath(one.layer.descriptor.Digest)}})
-	}
-	return json.Marshal(entries)
+	return tarball.Descriptor{Config: blobFolder + manifest.Config.Digest.Hex, RepoTags: tags, Layers: []string{blobFolder + manifest.Layers[0].Digest.Hex}}
 }

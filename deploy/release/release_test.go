@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/opencontainers/go-digest"
+	digest "github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
@@ -113,14 +113,14 @@ func TestFilesAreReproducible(t *testing.T) {
 	}
 }
 
-// layout reads blobs of an image archive and compares them with their descriptors.
-type layout struct {
+// savedImage reads blobs of an image archive and compares them with their descriptors.
+type savedImage struct {
 	t     *testing.T
 	files map[string][]byte
 	used  map[string]bool
 }
 
-func (l layout) blob(of ocispec.Descriptor) []byte {
+func (l savedImage) blob(of ocispec.Descriptor) []byte {
 	l.t.Helper()
 	name := "blobs/sha256/" + of.Digest.Encoded()
 	content := l.files[name]
@@ -131,7 +131,7 @@ func (l layout) blob(of ocispec.Descriptor) []byte {
 	return content
 }
 
-func (l layout) decode(content []byte, into any) {
+func (l savedImage) decode(content []byte, into any) {
 	l.t.Helper()
 	if err := json.Unmarshal(content, into); err != nil {
 		l.t.Fatal(err)
@@ -148,7 +148,7 @@ func TestImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, _ := readArchive(t, bytes.NewReader(content))
-	l := layout{t: t, files: files, used: map[string]bool{}}
+	l := savedImage{t: t, files: files, used: map[string]bool{}}
 	var top, all ocispec.Index
 	l.decode(files["index.json"], &top)
 	if len(top.Manifests) != 1 || top.Manifests[0].Annotations[containerdNameAnnotation] != "localhost/slipway-controllers:v0.4.0_1" {
@@ -181,7 +181,7 @@ func TestImage(t *testing.T) {
 	}
 }
 
-func checkArchitecture(l layout, descriptor ocispec.Descriptor) {
+func checkArchitecture(l savedImage, descriptor ocispec.Descriptor) {
 	l.t.Helper()
 	var manifest ocispec.Manifest
 	var config ocispec.Image
@@ -189,6 +189,11 @@ func checkArchitecture(l layout, descriptor ocispec.Descriptor) {
 	l.decode(l.blob(manifest.Config), &config)
 	if config.Architecture != descriptor.Platform.Architecture || config.Config.User != "65532:65532" || !slices.Equal(config.Config.Entrypoint, []string{"/slipway"}) {
 		l.t.Errorf("configuration is %+v", config)
+	}
+	kinds := []string{descriptor.ArtifactType, descriptor.MediaType, manifest.MediaType, manifest.Config.MediaType, manifest.Layers[0].MediaType}
+	const image = ocispec.MediaTypeImageManifest
+	if !slices.Equal(kinds, []string{"", image, image, ocispec.MediaTypeImageConfig, ocispec.MediaTypeImageLayerGzip}) {
+		l.t.Errorf("the types are %q", kinds)
 	}
 	unpacked := unzip(l.t, l.blob(manifest.Layers[0]))
 	if !slices.Equal(config.RootFS.DiffIDs, []digest.Digest{digest.FromBytes(unpacked)}) {

@@ -127,7 +127,7 @@ func obtainAddons(ctx context.Context, target, native *parts.Acquisition) (*node
 	packages, _ := debianbase.FindNetfilter(target.Cache, target.Architecture)
 	c := &nodeContent{source: source, netfilter: packages.Netfilter(), busybox: packages.Busybox()}
 	c.locate(target, native, tools, parts.NetworkSet(source), parts.Set{})
-	return c, nil
+	return c, errors.Join(target.Confirm(ctx, parts.NetworkSet(source), parts.AddonsSet(source)), native.Confirm(ctx, tools))
 }
 
 // NodeImageOutdated reports whether the node image of o.Version lacks the images of the add-ons, and was built with this cache. A user's own

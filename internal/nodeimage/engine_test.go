@@ -32,12 +32,7 @@ func startEngine(t *testing.T) (*buildtest.FakeEngine, oci.Engine) {
 
 func testLayer(t *testing.T, content string) oci.Layer {
 	t.Helper()
-	l := oci.Layer{Path: filepath.Join(t.TempDir(), "layer.tar"), Origin: "test"}
-	var err error
-	if l.Digest, err = oci.WriteLayer(buildtest.WriteTree(t, map[string]string{"file": content}), l.Path, oci.OwnedByRoot); err != nil {
-		t.Fatal(err)
-	}
-	return l
+	return oci.Layer{Path: filepath.Join(buildtest.WriteTree(t, map[string]string{"tree/file": content}), "tree"), Origin: content}
 }
 
 func TestLoadAndReuse(t *testing.T) {

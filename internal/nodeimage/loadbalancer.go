@@ -106,10 +106,7 @@ func (b *loadBalancerBuild) build(ctx context.Context, content string) (buildenv
 	if err := writeUsers(tree); err != nil {
 		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
 	}
-	archive := oci.Layer{Path: filepath.Join(stage, "tree.tar"), Origin: "haproxy " + version + " from Debian " + debianbase.Suite}
-	if archive.Digest, err = oci.WriteLayer(tree, archive.Path, oci.OwnedByRoot); err != nil {
-		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
-	}
+	layer := oci.Layer{Path: tree, Origin: "haproxy " + version + " from Debian " + debianbase.Suite}
 	created := time.Unix(0, 0)
 	bill, err := sbom.Encode(LoadBalancerRepository+":"+version, content, created, nil, packages)
 	if err != nil {
@@ -124,7 +121,7 @@ func (b *loadBalancerBuild) build(ctx context.Context, content string) (buildenv
 		StopSignal: "SIGTERM", // stops immediately; SIGUSR1 would wait for connections, and watches keep theirs open for hours
 		WorkingDir: "/",
 		Labels:     map[string]string{oci.ContentLabel: content, "org.opencontainers.image.version": version},
-	}, created, []oci.Layer{archive})
+	}, created, []oci.Layer{layer})
 	if err != nil {
 		return buildenv.Image{}, err
 	}

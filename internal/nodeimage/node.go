@@ -129,11 +129,15 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 	// The agent is not in the image. The controllers send it, and else their own program, which is ten times as large.
 	programs := func() error { return b.parts.Ensure(ctx, append(b.sets(), parts.HostAgentSet(b.source))...) }
 	// The base waits for downloads, and dpkg uses only one core.
-	return buildenv.Alongside(ctx, b.options, programs, func(ctx context.Context, o buildenv.Options) (err error) {
+	err := buildenv.Alongside(ctx, b.options, programs, func(ctx context.Context, o buildenv.Options) (err error) {
 		b.base, err = debianbase.Ensure(ctx, o, b.cache)
 		b.netfilter, b.busybox = b.base.Netfilter(), b.base.Busybox()
 		return err
 	})
+	if err != nil {
+		return err
+	}
+	return b.parts.Confirm(ctx, b.sets()...)
 }
 
 // build writes the layers and loads the image.
@@ -163,19 +167,8 @@ func (b *nodeBuild) build(ctx context.Context, content string) (buildenv.Image, 
 	}
 	layers := []oci.Layer{
 		{Path: b.base.RootFS(), Origin: "Debian " + debianbase.Suite},
-		{Path: filepath.Join(stage, "runtime.tar"), Origin: "containerd, network plugins, node configuration"},
-		{Path: filepath.Join(stage, "version.tar"), Origin: "Kubernetes " + b.release.Version + " and its images"},
-	}
-	for i, tree := range []string{"", runtimeTree, versionTree} {
-		var err error
-		if tree == "" {
-			layers[i].Digest, err = oci.LayerDigest(layers[i].Path)
-		} else {
-			layers[i].Digest, err = oci.WriteLayer(tree, layers[i].Path, oci.OwnedByRoot)
-		}
-		if err != nil {
-			return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.reference, err)
-		}
+		{Path: runtimeTree, Origin: "containerd, network plugins, node configuration"},
+		{Path: versionTree, Origin: "Kubernetes " + b.release.Version + " and its images"},
 	}
 	config, err := b.config(content)
 	if err != nil {

@@ -132,10 +132,7 @@ func (b *networkBuild) build(ctx context.Context, content string) (buildenv.Imag
 	if err := writeUsers(tree); err != nil {
 		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", reference, err)
 	}
-	archive := oci.Layer{Path: filepath.Join(stage, "tree.tar"), Origin: "pod network agent " + b.version}
-	if archive.Digest, err = oci.WriteLayer(tree, archive.Path, oci.OwnedByRoot); err != nil {
-		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", reference, err)
-	}
+	layer := oci.Layer{Path: tree, Origin: "pod network agent " + b.version}
 	created := time.Unix(0, 0)
 	bill, err := sbom.Encode(reference, content, created, []sbom.Program{{Path: program}}, nil)
 	if err != nil {
@@ -146,7 +143,7 @@ func (b *networkBuild) build(ctx context.Context, content string) (buildenv.Imag
 		Entrypoint: networkEntrypoint,
 		WorkingDir: "/",
 		Labels:     map[string]string{oci.ContentLabel: content, "org.opencontainers.image.version": b.version},
-	}, created, []oci.Layer{archive})
+	}, created, []oci.Layer{layer})
 	if err != nil {
 		return buildenv.Image{}, err
 	}

@@ -110,7 +110,7 @@ func (f *FakeEngine) load(w io.Writer, body io.Reader) {
 		if old := f.Images[tag]; old != nil {
 			f.nameless = append(f.nameless, old.ID)
 		}
-		f.Images[tag] = &FakeImage{ID: "sha256:" + strings.TrimSuffix(manifest[0].Config, ".json"), Config: config.Config}
+		f.Images[tag] = &FakeImage{ID: manifest[0].Config, Config: config.Config}
 	}
 	_, _ = io.WriteString(w, `{"stream":"Loaded"}`+"\n")
 }

@@ -30,11 +30,15 @@ func Alongside(ctx context.Context, o Options, first func() error, second func(c
 	if err != nil {
 		cancel()
 	}
-	for report := range reports {
-		if err == nil {
-			report()
+	// second may wait for an entry whose holder needs the cache.
+	unlocked := withoutCache(ctx, o, func() error {
+		for report := range reports {
+			if err == nil {
+				report()
+			}
 		}
-	}
+		return nil
+	})
 	maps.Copy(o.rebuilt, delayed.rebuilt)
-	return cmp.Or(err, secondErr)
+	return cmp.Or(err, secondErr, unlocked)
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
 	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
@@ -36,13 +37,29 @@ func useCache(ctx context.Context, o Options, change int) error {
 	return WaitForLock(ctx, o, lock.file, lock.file.Name())
 }
 
-// WithoutCache leaves the cache to other builds during long work. That may write only to a directory that filetree.Protect has locked.
-func WithoutCache(ctx context.Context, o Options, work func() error) error {
+// withoutCache leaves the cache to other builds during long work.
+func withoutCache(ctx context.Context, o Options, work func() error) error {
 	return cmp.Or(useCache(ctx, o, -1), work(), useCache(ctx, o, 1))
 }
 
+// Fill leaves the cache to other builds while work writes to an unfinished directory.
+func Fill(ctx context.Context, o Options, dir string, work func() error) error {
+	end, err := filetree.Protect(dir)
+	if err != nil { // NFS locks no directories
+		return work()
+	}
+	defer end()
+	return withoutCache(ctx, o, work)
+}
+
+// KeepCache returns a context in which Fill and LockEntry never give up the lock of the cache.
+func KeepCache(ctx context.Context) context.Context { return context.WithValue(ctx, cacheKey{}, nil) }
+
 // LockEntry excludes other builds of one directory of the cache. It waits without the lock of the cache, which their end needs.
 func LockEntry(ctx context.Context, o Options, cache, dir string) (unlock func(), err error) {
+	if ctx.Value(cacheKey{}) == nil {
+		return func() {}, nil
+	}
 	if err := os.MkdirAll(filepath.Join(cache, "locks"), 0o755); err != nil {
 		return nil, err
 	}
@@ -50,7 +67,7 @@ func LockEntry(ctx context.Context, o Options, cache, dir string) (unlock func()
 	if err != nil {
 		return nil, err
 	}
-	if err := WithoutCache(ctx, o, func() error { return WaitForLock(ctx, o, file, dir) }); err != nil {
+	if err := withoutCache(ctx, o, func() error { return WaitForLock(ctx, o, file, dir) }); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
 	return func() { _ = file.Close() }, nil

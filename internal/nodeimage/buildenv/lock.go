@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
-// LockCache acquires the lock that allows only one process to build into a cache, and removes the
+// LockCache acquires the lock that allows only one process to change the entries of a cache, and removes the
 // remains of killed builds. The kernel releases the lock when its holder ends. The context is for LockEntry.
 func LockCache(ctx context.Context, o Options, cache string) (holding context.Context, unlock func(), err error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
@@ -42,13 +43,28 @@ func LockCache(ctx context.Context, o Options, cache string) (holding context.Co
 		_ = file.Close()
 		return nil, nil, err
 	}
-	// File modes in images must not depend on the user's umask, so this sets the usual one for the
-	// whole process.
-	before := platform.Umask(0o022)
+	useUmask(1)
 	return context.WithValue(ctx, cacheKey{}, &cacheLock{file: file, users: 1}), func() {
-		platform.Umask(before)
+		useUmask(-1)
 		_ = file.Close()
 	}, nil
+}
+
+var umask struct {
+	sync.Mutex
+	builds, before int
+}
+
+// useUmask gives the process the usual umask until its last build ends, because file modes in images must not depend on the user's.
+func useUmask(change int) {
+	umask.Lock()
+	defer umask.Unlock()
+	if umask.builds == 0 {
+		umask.before = platform.Umask(0o022)
+	}
+	if umask.builds += change; umask.builds == 0 {
+		platform.Umask(umask.before)
+	}
 }
 
 // checkOwners returns an error if the cache has directories in which this user cannot write, which builds

@@ -80,37 +80,54 @@ func In(cache string) Base {
 	return Base{Dir: filepath.Join(cache, buildenv.BaseFolder, Suite+"-"+key), key: key}
 }
 
-// Ensure installs the base into the cache if it is missing. The caller holds the cache's lock.
+// Ensure installs the base into the cache if it is missing. The caller holds the cache's lock, which other builds get meanwhile.
 func Ensure(ctx context.Context, o buildenv.Options, cache string) (Base, error) {
 	b := In(cache)
-	if _, err := os.Stat(b.RootFS()); err == nil && !o.MustRebuild(b.Dir) {
-		return b, nil
+	exists := func() bool {
+		_, err := os.Stat(b.RootFS())
+		return err == nil
 	}
-	if err := buildenv.CheckSpace([]buildenv.SpaceNeed{{Path: cache, Bytes: 3 * buildenv.Gibibyte / 2, Purpose: "Debian packages"}},
-		buildenv.MeasureFree); err != nil {
-		return Base{}, fmt.Errorf("install Debian base: %w", err)
+	return b, b.ensure(ctx, o, cache, exists, func(building Base) error {
+		needs := []buildenv.SpaceNeed{{Path: cache, Bytes: 3 * buildenv.Gibibyte / 2, Purpose: "Debian packages"}}
+		if err := buildenv.CheckSpace(needs, buildenv.MeasureFree); err != nil {
+			return fmt.Errorf("install Debian base: %w", err)
+		}
+		e, err := oci.Open(ctx, o.Docker)
+		if err != nil {
+			return err
+		}
+		defer e.Close()
+		done := o.Phase(installPhase, "package lists")
+		if err = building.install(ctx, o, e, cache); err == nil {
+			done("")
+		}
+		return err
+	})
+}
+
+// ensure makes the directory with fill, unless it exists. All bases are one entry, because they share downloads and the label of a container.
+func (b Base) ensure(ctx context.Context, o buildenv.Options, cache string, exists func() bool, fill func(building Base) error) error {
+	if exists() && !o.MustRebuild(b.Dir) {
+		return nil
 	}
-	e, err := oci.Open(ctx, o.Docker)
+	unlock, err := buildenv.LockEntry(ctx, o, cache, filepath.Join(cache, buildenv.BaseFolder, Suite))
 	if err != nil {
-		return Base{}, err
+		return err
 	}
-	defer e.Close()
-	done := o.Phase(installPhase, "package lists")
+	defer unlock()
+	if exists() && !o.MustRebuild(b.Dir) {
+		return nil
+	}
 	dir, err := filetree.MakeUnfinished(b.Dir)
 	if err != nil {
-		return Base{}, err
+		return err
 	}
 	defer os.RemoveAll(dir)
-	building := Base{Dir: dir, key: b.key}
-	if err := building.install(ctx, o, e, cache); err != nil {
-		return Base{}, err
-	}
-	if err := filetree.ReplaceDir(building.Dir, b.Dir); err != nil {
-		return Base{}, err
+	if err := buildenv.Fill(ctx, o, dir, func() error { return fill(Base{Dir: dir, key: b.key}) }); err != nil {
+		return err
 	}
 	o.MarkRebuilt(b.Dir)
-	done("")
-	return b, nil
+	return filetree.ReplaceDir(dir, b.Dir)
 }
 
 const installPhase = "Installing Debian packages"

@@ -25,7 +25,7 @@ import (
 // owner.
 const installLabel = "slipway.dev/installs-base-for"
 
-// baseOwner identifies a cache. The holder of its lock owns all containers and images with this label.
+// baseOwner identifies a cache. The holder of the lock of its bases owns all containers and images with this label.
 func baseOwner(cache string) string {
 	host, err := os.Hostname()
 	if err != nil {
@@ -55,10 +55,6 @@ func (i baseInstaller) install(ctx context.Context, sets packageSets) (*exported
 	}()
 	l := oci.Layer{Path: filepath.Join(i.work, "install.tar"), Origin: "Debian packages"}
 	if err := writeInstallLayer(ctx, sets, l.Path); err != nil {
-		return nil, err
-	}
-	var err error
-	if l.Digest, err = oci.LayerDigest(l.Path); err != nil {
 		return nil, err
 	}
 	reference := fmt.Sprintf("slipway/base:installing-%.12s", buildenv.NewHash(i.owner).Sum())

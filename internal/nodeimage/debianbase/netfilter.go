@@ -13,7 +13,6 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
-	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
 )
 
 // NetfilterCopy is the directory in the cache with the packet filter tools for kube-proxy's image in bundles. It is a base
@@ -45,27 +44,19 @@ func FindNetfilter(cache, architecture string) (NetfilterCopy, bool) {
 	return NetfilterCopy{}, false
 }
 
-// EnsureNetfilter downloads and extracts the tools if the cache lacks them. The caller holds the cache's lock.
+// EnsureNetfilter downloads and extracts the tools if the cache lacks them. It uses the cache's lock as Ensure does.
 func EnsureNetfilter(ctx context.Context, o buildenv.Options, cache, architecture string) error {
-	own := OwnNetfilter(cache, architecture)
-	if _, found := FindNetfilter(cache, architecture); found && !o.MustRebuild(own.Dir) {
-		return nil
+	exists := func() bool {
+		_, found := FindNetfilter(cache, architecture)
+		return found
 	}
-	done := o.Phase("Downloading Debian packages", strings.Join(netfilterPackages, ", "))
-	dir, err := filetree.MakeUnfinished(own.Dir)
-	if err != nil {
+	return OwnNetfilter(cache, architecture).ensure(ctx, o, cache, exists, func(building Base) (err error) {
+		done := o.Phase("Downloading Debian packages", strings.Join(netfilterPackages, ", "))
+		if err = (NetfilterCopy{Base: building}).download(ctx, o, cache, architecture); err == nil {
+			done("")
+		}
 		return err
-	}
-	defer os.RemoveAll(dir)
-	if err := (NetfilterCopy{Base: Base{Dir: dir}}).download(ctx, o, cache, architecture); err != nil {
-		return err
-	}
-	if err := filetree.ReplaceDir(dir, own.Dir); err != nil {
-		return err
-	}
-	o.MarkRebuilt(own.Dir)
-	done("")
-	return nil
+	})
 }
 
 // download creates the files of an own copy.

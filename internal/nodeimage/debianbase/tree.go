@@ -110,7 +110,7 @@ func (t *exportedTree) addEmpty(name string, mode int64) {
 	t.files[name] = exportedFile{header: tar.Header{Typeflag: tar.TypeReg, Mode: mode}, source: name}
 }
 
-// write writes the tree as a layer: reproducible, like WriteLayer, and with the owners of the files.
+// write writes the tree as a layer: reproducible, like oci.LayerWriter, and with the owners of the files.
 func (t *exportedTree) write(file string) (err error) {
 	output, err := os.Create(file)
 	if err != nil {

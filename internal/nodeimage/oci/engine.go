@@ -3,10 +3,7 @@
 package oci
 
 import (
-	"bufio"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +17,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
-	"github.com/slipway-project/slipway/internal/system/proxies"
+	"github.com/slipway-project/slipway/internal/system/containerengine"
 	"github.com/slipway-project/slipway/internal/system/reachability"
 )
 
@@ -73,15 +70,9 @@ func OpenForNodes(ctx context.Context, o buildenv.Options) (Engine, error) {
 	return e, nil
 }
 
-// answerTimeout limits the wait for the first response of an engine.
-const answerTimeout = 5 * time.Second
-
-// Connect connects to the container engine that stores the images: the engine at host, else at
-// DOCKER_HOST, else the first engine that responds at one of the usual sockets. The Docker provider
-// uses the same order, because images and machines must be in the same engine. The caller closes the
-// client.
+// Connect connects to the engine at host, else at DOCKER_HOST, else to the first that responds at a usual socket. The caller closes the client.
 func Connect(ctx context.Context, host string) (*client.Client, error) {
-	hosts, given := engineAddresses(host)
+	hosts, given := containerengine.Addresses(host)
 	api, tried := firstAnswering(ctx, hosts)
 	if api != nil {
 		return api, nil
@@ -96,26 +87,11 @@ func Connect(ctx context.Context, host string) (*client.Client, error) {
 	return nil, fmt.Errorf("no container engine answers (tried %s); %s", strings.Join(tried, "; "), next)
 }
 
-// engineAddresses returns the addresses to try and whether the user specified them.
-func engineAddresses(host string) (hosts []string, given bool) {
-	if host == "" {
-		host = os.Getenv(client.EnvOverrideHost)
-	}
-	if host != "" {
-		return []string{host}, true
-	}
-	hosts = []string{client.DefaultDockerHost}
-	if runtime := os.Getenv("XDG_RUNTIME_DIR"); runtime != "" {
-		hosts = append(hosts, "unix://"+runtime+"/docker.sock", "unix://"+runtime+"/podman/podman.sock")
-	}
-	return append(hosts, "unix:///run/podman/podman.sock"), false
-}
-
 // firstAnswering returns a client for the first engine that responds. If none does, it returns nil and
 // the error of each address.
 func firstAnswering(ctx context.Context, hosts []string) (api *client.Client, tried []string) {
 	for _, host := range hosts {
-		api, err := dial(ctx, host)
+		api, _, err := containerengine.Dial(ctx, host)
 		if err == nil {
 			return api, nil
 		}
@@ -123,23 +99,6 @@ func firstAnswering(ctx context.Context, hosts []string) (api *client.Client, tr
 		tried = append(tried, host+": "+reason)
 	}
 	return nil, tried
-}
-
-func dial(ctx context.Context, host string) (*client.Client, error) {
-	if strings.HasPrefix(host, "ssh://") {
-		return nil, errors.New("ssh addresses are not supported: forward the socket (ssh -L) and use its unix:// address")
-	}
-	api, err := client.New(append(proxies.EngineOptions(host), client.WithAPIVersionFromEnv())...)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
-	if _, err := api.ServerVersion(ctx, client.ServerVersionOptions{}); err != nil {
-		_ = api.Close()
-		return nil, err
-	}
-	return api, nil
 }
 
 func (e Engine) Close() { _ = e.API.Close() }
@@ -163,22 +122,25 @@ func (e Engine) Find(ctx context.Context, reference string) (image buildenv.Imag
 // Load stores an image in the engine under the given references. layers are ordered from lowest to
 // highest. The engine reuses layers that it already has.
 func (e Engine) Load(ctx context.Context, references []string, config ImageConfig, created time.Time, layers []Layer) error {
-	configuration, err := imageConfiguration(config, created, layers)
-	if err != nil {
-		return fmt.Errorf("encode configuration of %s: %w", references[0], err)
-	}
 	reader, writer := io.Pipe()
-	go func() { writer.CloseWithError(writeImageArchive(writer, references, configuration, layers)) }()
-	defer reader.Close()
-	result, err := e.API.ImageLoad(ctx, reader, client.ImageLoadWithQuiet(true))
+	written := make(chan error, 1)
+	go func() {
+		err := writeArchive(writer, references, config, created, layers)
+		writer.CloseWithError(err)
+		written <- err
+	}()
+	err := containerengine.Load(ctx, e.API, reader)
+	_ = reader.Close() // always nil
+	// The caller removes the layers next, and the client would report a full disk as a failed connection.
+	if cause := <-written; cause != nil && !errors.Is(cause, io.ErrClosedPipe) {
+		err = cause
+	}
 	if err != nil {
 		return fmt.Errorf("load image %s: %w", references[0], err)
 	}
-	defer result.Close()
-	if err := loadFailure(result); err != nil {
-		return fmt.Errorf("load image %s: %w", references[0], err)
+	if config.Labels[ContentLabel] != "" { // the base is installed without the cache's lock, while another build may have yet to name its image
+		e.removeDangling(ctx)
 	}
-	e.removeDangling(ctx)
 	return nil
 }
 
@@ -194,27 +156,4 @@ func (e Engine) removeDangling(ctx context.Context) {
 	for _, image := range found.Items {
 		_, _ = e.API.ImageRemove(ctx, image.ID, client.ImageRemoveOptions{PruneChildren: true})
 	}
-}
-
-// loadFailure reads all messages of the engine and returns the first error. The engine responds with
-// "200 OK" before it processes the image.
-func loadFailure(messages io.Reader) error {
-	lines := bufio.NewScanner(messages)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		var message struct {
-			Error       string // deprecated by Docker
-			ErrorDetail *struct{ Message string }
-		}
-		if err := json.Unmarshal(lines.Bytes(), &message); err != nil {
-			continue
-		}
-		if message.ErrorDetail != nil {
-			return errors.New(cmp.Or(message.ErrorDetail.Message, message.Error, "the engine names no cause"))
-		}
-		if message.Error != "" {
-			return errors.New(message.Error)
-		}
-	}
-	return lines.Err()
 }

@@ -4,8 +4,11 @@ package oci
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,7 +16,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"github.com/slipway-project/slipway/internal/system/containerengine"
 	"github.com/slipway-project/slipway/test/buildtest"
 )
 
@@ -30,12 +35,7 @@ func startEngine(t *testing.T) (*buildtest.FakeEngine, Engine) {
 
 func testLayer(t *testing.T, content string) Layer {
 	t.Helper()
-	l := Layer{Path: filepath.Join(t.TempDir(), "layer.tar"), Origin: "test"}
-	var err error
-	if l.Digest, err = WriteLayer(buildtest.WriteTree(t, map[string]string{"file": content}), l.Path, OwnedByRoot); err != nil {
-		t.Fatal(err)
-	}
-	return l
+	return Layer{Path: filepath.Join(buildtest.WriteTree(t, map[string]string{"tree/file": content}), "tree"), Origin: content}
 }
 
 func TestConnectErrorHasRemedy(t *testing.T) {
@@ -54,13 +54,13 @@ func TestEngineAddresses(t *testing.T) {
 		"unix:///var/run/docker.sock", "unix:///run/user/7/docker.sock",
 		"unix:///run/user/7/podman/podman.sock", "unix:///run/podman/podman.sock",
 	}
-	hosts, given := engineAddresses("")
+	hosts, given := containerengine.Addresses("")
 	if diff := cmp.Diff(usual, hosts); diff != "" || given {
 		t.Errorf("given %v, %s", given, diff)
 	}
 	t.Setenv("DOCKER_HOST", "tcp://environment:1")
 	for host, want := range map[string]string{"": "tcp://environment:1", "unix:///option": "unix:///option"} {
-		if hosts, given := engineAddresses(host); len(hosts) != 1 || hosts[0] != want || !given {
+		if hosts, given := containerengine.Addresses(host); len(hosts) != 1 || hosts[0] != want || !given {
 			t.Errorf("%q: %v, given %v", host, hosts, given)
 		}
 	}
@@ -89,26 +89,36 @@ func TestLoadReportsEngineError(t *testing.T) {
 	buildtest.ExpectError(t, err, "slipway/node:v1", "no space left on device")
 
 	fake.LoadError = ""
-	missing := Layer{Path: filepath.Join(t.TempDir(), "missing.tar"), Digest: "sha256:0"}
+	missing := Layer{Path: filepath.Join(t.TempDir(), "missing.tar")}
 	if err := e.Load(t.Context(), []string{"slipway/node:v1"}, ImageConfig{}, time.Unix(0, 0), []Layer{missing}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing layer: %v", err)
 	}
 }
 
 func TestImageConfigurationIsReproducible(t *testing.T) {
-	layers := []Layer{{Digest: "sha256:aa", Origin: "base"}, {Digest: "sha256:bb", Origin: "top"}}
+	layers := []Layer{testLayer(t, "base"), testLayer(t, "top")}
 	config := ImageConfig{
 		Entrypoint: []string{"/init"}, StopSignal: "SIGRTMIN+3", Volumes: map[string]struct{}{"/var": {}},
 		Labels: map[string]string{"b": "2", "a": "1"},
 	}
 	created := time.Date(2026, 1, 2, 3, 4, 5, 0, time.FixedZone("", 3600))
-	first, err := imageConfiguration(config, created, layers)
+	var archive, again bytes.Buffer
+	names := []string{"slipway/node:v1"}
+	err := errors.Join(writeArchive(&archive, names, config, created, layers), writeArchive(&again, names, config, created, layers))
+	if err != nil || archive.String() != again.String() {
+		t.Fatalf("the archives differ, or: %v", err)
+	}
+	image, err := tarball.Image(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive.Bytes())), nil }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := imageConfiguration(config, created, layers)
-	if err != nil || !bytes.Equal(first, second) {
-		t.Errorf("%v: %s and %s", err, first, second)
+	first, _ := image.RawConfigFile()
+	var sums []string
+	for _, l := range layers {
+		packed, _ := os.ReadFile(l.Path + ".tar")
+		if sums = append(sums, fmt.Sprintf("sha256:%x", sha256.Sum256(packed))); !bytes.Contains(archive.Bytes(), packed) {
+			t.Errorf("the archive lacks the uncompressed layer %s", l.Origin)
+		}
 	}
 	var got struct {
 		OS, Created string
@@ -127,7 +137,7 @@ func TestImageConfigurationIsReproducible(t *testing.T) {
 	if got.OS != "linux" || got.Created != "2026-01-02T02:04:05Z" || len(got.History) != 2 || got.History[1]["created_by"] != "top" {
 		t.Errorf("%s", first)
 	}
-	if diff := cmp.Diff([]string{"sha256:aa", "sha256:bb"}, got.RootFS.DiffIDs); diff != "" {
+	if diff := cmp.Diff(sums, got.RootFS.DiffIDs); diff != "" {
 		t.Error(diff)
 	}
 }

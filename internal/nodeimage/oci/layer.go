@@ -4,8 +4,7 @@ package oci
 
 import (
 	"archive/tar"
-	"crypto/sha256"
-	"encoding/hex"
+	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
@@ -13,51 +12,63 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+
 	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
-// ownership selects the owners of a layer's files.
-type ownership bool
+// Layer is one layer of an image.
+type Layer struct {
+	Path   string // an uncompressed tar archive, or a directory, which is packed to Path.tar
+	Origin string // for the image's history
+}
 
-const (
-	// OwnedByRoot assigns all files to root, so that neither nodes nor digests depend on the user who
-	// builds the image.
-	OwnedByRoot ownership = false
-	// keepOwners keeps the owners that Debian packages define.
-	keepOwners ownership = true
-)
+// plainLayer stays uncompressed. The library's own layers would compress a gigabyte twice, only for the engine to unpack it.
+type plainLayer struct {
+	path string
+	sum  v1.Hash
+	size int64
+}
 
-// WriteLayer writes the tree under dir as an uncompressed tar archive, the format in which engines
-// identify layers, and returns its digest ("sha256:<hex>"). The output is reproducible: files are
-// sorted by name and have a fixed time. Hard links are preserved.
-func WriteLayer(dir, path string, owners ownership) (digest string, err error) {
-	file, err := os.Create(path)
-	if err != nil {
-		return "", fmt.Errorf("create layer: %w", err)
-	}
-	defer func() {
-		if closeErr := file.Close(); err == nil && closeErr != nil {
-			err = fmt.Errorf("write layer: %w", closeErr)
+func (l plainLayer) Digest() (v1.Hash, error)             { return l.sum, nil }
+func (l plainLayer) DiffID() (v1.Hash, error)             { return l.sum, nil }
+func (l plainLayer) Size() (int64, error)                 { return l.size, nil }
+func (l plainLayer) Compressed() (io.ReadCloser, error)   { return os.Open(l.path) }
+func (l plainLayer) Uncompressed() (io.ReadCloser, error) { return os.Open(l.path) }
+func (l plainLayer) MediaType() (types.MediaType, error)  { return types.DockerUncompressedLayer, nil }
+
+func readLayer(path string) (v1.Layer, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		if err := pack(path); err != nil {
+			return nil, fmt.Errorf("write layer: %w", err)
 		}
-	}()
-	hash := sha256.New()
-	w := LayerWriter{Archive: tar.NewWriter(io.MultiWriter(file, hash)), Dir: dir, Owners: owners, Names: map[Inode]string{}}
-	if err := filepath.WalkDir(dir, w.Add); err != nil {
-		return "", fmt.Errorf("write layer: %w", err)
+		path += ".tar"
 	}
-	if err := w.Archive.Close(); err != nil {
-		return "", fmt.Errorf("write layer: %w", err)
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
 	}
-	return "sha256:" + hex.EncodeToString(hash.Sum(nil)), nil
+	defer file.Close()
+	sum, size, err := v1.SHA256(file)
+	return plainLayer{path, sum, size}, err
+}
+
+func pack(dir string) error {
+	file, err := os.Create(dir + ".tar")
+	if err != nil {
+		return err
+	}
+	w := LayerWriter{Archive: tar.NewWriter(file), Dir: dir, Names: map[Inode]string{}}
+	return cmp.Or(filepath.WalkDir(dir, w.Add), w.Archive.Close(), file.Close())
 }
 
 type Inode struct{ device, number uint64 }
 
+// LayerWriter packs files reproducibly: they belong to root and have a fixed time. Hard links are preserved.
 type LayerWriter struct {
 	Archive *tar.Writer
 	Dir     string
-	Owners  ownership
 	Names   map[Inode]string // first path of each file with several hard links
 }
 
@@ -85,10 +96,7 @@ func (w *LayerWriter) Add(path string, entry fs.DirEntry, err error) error {
 	if info.IsDir() {
 		header.Name += "/"
 	}
-	header.Uname, header.Gname = "", ""
-	if w.Owners == OwnedByRoot {
-		header.Uid, header.Gid = 0, 0
-	}
+	header.Uname, header.Gname, header.Uid, header.Gid = "", "", 0, 0
 	header.ModTime, header.AccessTime, header.ChangeTime = time.Unix(0, 0), time.Time{}, time.Time{}
 	if stat := platform.InodeOf(info); info.Mode().IsRegular() && stat.Links > 1 {
 		key := Inode{stat.Device, stat.Number}
@@ -108,13 +116,4 @@ func (w *LayerWriter) Add(path string, entry fs.DirEntry, err error) error {
 	defer file.Close()
 	_, err = io.Copy(w.Archive, file)
 	return err
-}
-
-// LayerDigest returns the digest of an existing layer archive.
-func LayerDigest(path string) (string, error) {
-	sum, err := filetree.Sum(path)
-	if err != nil {
-		return "", fmt.Errorf("read layer: %w", err)
-	}
-	return "sha256:" + sum, nil
 }

@@ -30,12 +30,12 @@ type Acquisition struct {
 
 	tools       *gobuild.Toolchain // set by toolchain
 	unavailable map[string]error   // release files that the probe did not find, by URL
-	settled     map[string]bool    // parts that this build has obtained, or keeps although they are outdated, by path
+	settled     map[string]string  // records of the parts that this build has obtained, or keeps although they are outdated, by path
 	compiles    bool               // a notice says that releases are unavailable
 }
 
 func NewAcquisition(o buildenv.Options) (*Acquisition, error) {
-	a := &Acquisition{Options: o, Architecture: runtime.GOARCH, settled: map[string]bool{}, unavailable: map[string]error{}}
+	a := &Acquisition{Options: o, Architecture: runtime.GOARCH, settled: map[string]string{}, unavailable: map[string]error{}}
 	var err error
 	if a.from, err = o.Origin(); err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (a *Acquisition) Missing(set Set) ([]Part, error) {
 	for _, p := range set.neededParts() {
 		path := a.path(set, p)
 		record, found := records[p.Name]
-		if a.settled[path] {
+		if a.settled[path] == fmt.Sprint(record) {
 			continue
 		}
 		fits := false

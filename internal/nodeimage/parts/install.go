@@ -4,22 +4,35 @@ package parts
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
-	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
 )
 
-// shared is true for a set that all versions of Kubernetes use.
-func (s Set) shared() bool { return !catalog.MinorFolder.MatchString(catalog.MinorOf(s.Name)) }
+// Confirm obtains parts again that a build with other sources has replaced since Ensure. It keeps the cache's lock, so that they stay.
+func (a *Acquisition) Confirm(ctx context.Context, sets ...Set) error {
+	for _, set := range sets {
+		if err := a.complete(buildenv.KeepCache(ctx), set, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settle accepts a part as it is in the cache now.
+func (a *Acquisition) settle(set Set, p Part) {
+	record, _ := a.Record(set, p.Name) // Missing reports an unreadable one
+	a.settled[a.path(set, p)] = fmt.Sprint(record)
+}
 
 // complete obtains the parts that a set still lacks, in the variants that Ensure has chosen.
 func (a *Acquisition) complete(ctx context.Context, set Set, chosen []Part) error {
 	missing, err := a.Missing(set)
-	if len(missing) > 0 && !set.shared() {
+	if len(missing) > 0 {
 		var unlock func()
 		if unlock, err = buildenv.LockEntry(ctx, a.Options, a.Cache, a.Dir(set)); err != nil {
 			return err
@@ -45,25 +58,16 @@ func (a *Acquisition) replace(ctx context.Context, set Set, p Part) error {
 		return err
 	}
 	defer os.RemoveAll(work)
-	end, unprotected := filetree.Protect(work) // NFS locks no directories
-	if unprotected == nil {
-		defer end()
-	}
 	stage := filepath.Join(work, p.Name)
 	if err := os.Mkdir(stage, 0o755); err != nil {
 		return err
 	}
 	record, found, err := a.fromOtherSet(p, stage)
-	obtain := func() (err error) {
-		record, err = a.obtain(ctx, p, stage)
-		return err
-	}
-	switch {
-	case found, err != nil:
-	case set.shared(), unprotected != nil:
-		err = obtain()
-	default:
-		err = buildenv.WithoutCache(ctx, a.Options, obtain)
+	if !found && err == nil {
+		err = buildenv.Fill(ctx, a.Options, work, func() (err error) {
+			record, err = a.obtain(ctx, p, stage)
+			return err
+		})
 	}
 	if err != nil {
 		return err
@@ -72,6 +76,6 @@ func (a *Acquisition) replace(ctx context.Context, set Set, p Part) error {
 		return err
 	}
 	a.Options.MarkRebuilt(a.path(set, p))
-	a.settled[a.path(set, p)] = true
+	a.settle(set, p)
 	return nil
 }

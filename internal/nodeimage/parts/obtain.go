@@ -20,10 +20,8 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 )
 
-// Ensure obtains the missing parts of sets. The caller holds the cache's lock.
+// Ensure obtains the missing parts of sets. The caller holds the cache's lock, which other builds get meanwhile.
 func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
-	// Other builds can change the shared sets while this one obtains those of its version.
-	sets = slices.Concat(slices.DeleteFunc(slices.Clone(sets), Set.shared), slices.DeleteFunc(slices.Clone(sets), func(s Set) bool { return !s.shared() }))
 	missing := make([][]Part, len(sets))
 	for i, set := range sets {
 		var err error
@@ -57,7 +55,7 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 			return err
 		}
 	}
-	return nil
+	return a.Confirm(ctx, sets...)
 }
 
 // mirrored returns a part with the variant of its release that the mirror has.
@@ -210,7 +208,7 @@ func (a *Acquisition) keep(set Set, p Part, reason error) bool {
 		return false
 	}
 	a.Options.Noticef("%s stays in use. To use %s: %v", Part{Name: p.Name, Version: former.Version}, p.Version, reason)
-	a.settled[a.path(set, p)] = true
+	a.settle(set, p)
 	return true
 }
 
@@ -227,7 +225,7 @@ func (a *Acquisition) useSubstitute(set Set, p Part, reason error) bool {
 		return false
 	}
 	a.Options.Noticef("Nodes use %s: %v", used, reason)
-	a.settled[a.path(set, p)] = true
+	a.settle(set, p)
 	return true
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
-	"github.com/slipway-project/slipway/internal/system/proxies"
+	"github.com/slipway-project/slipway/internal/system/containerengine"
 )
 
 const (
@@ -140,7 +140,7 @@ func New(ctx context.Context, options Options) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to container engine: %w", err)
 	}
-	hosts, configured := candidateHosts(options.Host)
+	hosts, configured := containerengine.Addresses(options.Host)
 	unavailable := &EngineUnavailableError{HostConfigured: configured}
 	if !configured && !recorded.isEmpty() {
 		hosts, unavailable.RecordPath = []string{recorded.Host}, options.RecordPath
@@ -224,36 +224,12 @@ func (c *Client) ManagementID() string { return c.managementID }
 
 const enginePodman = "Podman"
 
-// candidateHosts lists the addresses to try. configured is true if the user named the address.
-func candidateHosts(host string) (hosts []string, configured bool) {
-	if host == "" {
-		host = os.Getenv(client.EnvOverrideHost)
-	}
-	if host != "" {
-		return []string{host}, true
-	}
-	hosts = []string{client.DefaultDockerHost}
-	runtime := os.Getenv("XDG_RUNTIME_DIR")
-	if runtime != "" {
-		hosts = append(hosts, "unix://"+runtime+"/docker.sock", "unix://"+runtime+"/podman/podman.sock")
-	}
-	return append(hosts, "unix:///run/podman/podman.sock"), false
-}
-
 // dial connects to one address. It reads the engine's ID only if identify is set.
 func dial(ctx context.Context, host string, identify bool) (*client.Client, Engine, error) {
-	if strings.HasPrefix(host, "ssh://") {
-		return nil, Engine{}, errors.New("ssh addresses are not supported: forward the socket (ssh -L) and use its unix:// address")
-	}
-	api, err := client.New(append(proxies.EngineOptions(host), client.WithAPIVersionFromEnv())...)
-	if err != nil {
-		return nil, Engine{}, err
-	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	version, err := api.ServerVersion(ctx, client.ServerVersionOptions{})
+	api, version, err := containerengine.Dial(ctx, host)
 	if err != nil {
-		_ = api.Close()
 		return nil, Engine{}, err
 	}
 	engine := Engine{Host: host, Name: "Docker", Version: version.Version, APIVersion: api.ClientVersion()}

@@ -4,6 +4,7 @@ package containers
 
 import (
 	"errors"
+	"github.com/slipway-project/slipway/internal/system/containerengine"
 	"strings"
 	"testing"
 )
@@ -18,7 +19,7 @@ func TestNewErrors(t *testing.T) {
 	}
 	t.Setenv("DOCKER_HOST", "")
 	t.Setenv("XDG_RUNTIME_DIR", dir)
-	hosts, given := candidateHosts("")
+	hosts, given := containerengine.Addresses("")
 	if given || len(hosts) != 4 || hosts[0] != "unix:///var/run/docker.sock" || hosts[2] != "unix://"+dir+"/podman/podman.sock" {
 		t.Errorf("candidates are %q", hosts)
 	}

@@ -41,7 +41,7 @@ echo "$folder"`
 const importScript = `set -euo pipefail
 renice -n 19 $$ >/dev/null
 trap 'rm -rf "$1"' EXIT
-` + cleanupScript + `tar -C "$1" -c manifest.json config.json layer.tar | ctr --namespace=k8s.io images import --digests --snapshotter=overlayfs - >/dev/null`
+` + cleanupScript + `tar -C "$1" -c manifest.json config.json layer.tar | ` + importCommand + ` >/dev/null`
 
 // CopyImages copies images, given by full name, from one node's containerd into another's. Nodes share their host's
 // processors, so only one image is copied at a time. It returns *NotRunningError if one of the nodes does not run.

@@ -3,9 +3,7 @@
 package containers
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +14,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
+	"github.com/slipway-project/slipway/internal/system/containerengine"
 )
 
 const (
@@ -161,29 +160,7 @@ func (c *Client) pull(ctx context.Context, name string) error {
 
 // LoadArchive adds the images of an archive to the engine.
 func (c *Client) LoadArchive(ctx context.Context, archive io.Reader) error {
-	return c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error {
-		result, err := c.api.ImageLoad(ctx, archive, client.ImageLoadWithQuiet(true))
-		if err != nil {
-			return withHint(err)
-		}
-		defer result.Close()
-		for messages := json.NewDecoder(result); messages.More(); {
-			var message struct {
-				Error       string // deprecated by Docker
-				ErrorDetail *struct{ Message string }
-			}
-			if err := messages.Decode(&message); err != nil {
-				return fmt.Errorf("read the engine's answer: %w", err)
-			}
-			if message.ErrorDetail != nil {
-				message.Error = cmp.Or(message.ErrorDetail.Message, message.Error, "the engine names no cause")
-			}
-			if message.Error != "" {
-				return errors.New(firstLine(message.Error))
-			}
-		}
-		return nil
-	})
+	return c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error { return withHint(containerengine.Load(ctx, c.api, archive)) })
 }
 
 // firstCause prefers the context's cause over the resulting call error.

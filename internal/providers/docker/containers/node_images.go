@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -66,6 +65,8 @@ func (c *Client) LoadImages(ctx context.Context, machine Key, images []string) e
 	return nil
 }
 
+const importCommand = "ctr --namespace=k8s.io images import --digests --snapshotter=overlayfs -"
+
 // loadImage streams one image from the engine into containerd without a copy on disk.
 func (c *Client) loadImage(ctx context.Context, machine Key, image string) error {
 	archive, err := c.api.ImageSave(ctx, []string{image})
@@ -73,19 +74,11 @@ func (c *Client) loadImage(ctx context.Context, machine Key, image string) error
 		return fmt.Errorf("save: %w", err)
 	}
 	defer archive.Close()
-	return c.importImages(ctx, machine, archive)
-}
-
-func (c *Client) importImages(ctx context.Context, machine Key, archive io.Reader) error {
-	argv := []string{"ctr", "--namespace=k8s.io", "images", "import", "--digests", "--snapshotter=overlayfs", "-"}
-	result, err := c.Exec(ctx, machine, argv, archive)
-	if err != nil {
-		return err
-	}
-	if result.ExitCode != 0 {
+	result, err := c.Exec(ctx, machine, strings.Fields(importCommand), archive)
+	if err == nil && result.ExitCode != 0 {
 		return errors.New(lastLines(string(result.Stderr), 3))
 	}
-	return nil
+	return err
 }
 
 // pauseScript gives the pause image of kind's node images the version that kubeadm uses. They contain only the version in
