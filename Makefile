@@ -167,7 +167,7 @@ test-dist: dist ## build the packages of the last commit again in another folder
 	diff bin/dist/SHA256SUMS "$$copy/bin/dist/SHA256SUMS" && echo "Both builds have the same checksums."
 test-install: ARCH = $(shell go env GOARCH)
 test-install: export SLIPWAY_FROM := source
-test-install: dist binaries checks ## install the .deb in an empty Debian, use go install there, and measure the times to a first cluster
+test-install: dist images checks ## install the .deb in an empty Debian, use go install there, and measure the times to a first cluster
 	@hack/prerequisites engine && hack/prerequisites tests
 	SLIPWAY_TEST_INSTALL=$$(ls $$PWD/bin/dist/*_$(ARCH).deb) SLIPWAY_TEST_INSTALL_BINARIES=$(CACHE_DIR)/binaries bin/checks test -count=1 -timeout 40m -v ./test/install
 test-vm: ARCH = amd64
@@ -208,7 +208,7 @@ bench-upgrade: images from-images ## measure scaling, upgrade and repair, and th
 bench-distance: images from-images ## measure a cluster's life with delays and losses on the way to it, as root
 	$(BENCH) -runs $(or $(RUNS),1)
 bench-scale: binaries ## measure N clusters, or take turns with the commit BASE and, with UPSTREAM=1, Cluster API's managers
-	$(BENCH) -runs $(or $(RUNS),3) -clusters $(or $(N),50) -json .cache/scale-$(or $(N),50).json $(if $(UPSTREAM),-upstream)
+	$(BENCH) -runs $(or $(RUNS),3) -clusters $(or $(N),50) -json .cache/scale-$(or $(N),50).json $(if $(UPSTREAM),-upstream) $(if $(ONLY),-only-$(ONLY))
 bench-growth: binaries ## measure the cost of a cluster while a fleet grows to N
 	$(BENCH) -clusters $(or $(N),2000)
 bench-move: binaries ## measure a move of N clusters to a second management cluster

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -52,14 +54,15 @@ func (b *benchmark) measureClass(ctx context.Context) (results classResults, err
 		return results, err
 	}
 	class, err := applyClass(ctx, management)
-	if err != nil {
+	// With a class, also a dry run needs the namespace.
+	if err := errors.Join(err, management.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fleetName}})); err != nil {
 		return results, err
 	}
 	const ofClass = "--class=" + classNamespace + "/" + className
-	if err := b.scaleFleet(ctx, 1, ofClass); err != nil {
+	if _, err := b.growFleet(ctx, 1, ofClass); err != nil {
 		return results, err
 	}
-	if results.Creation, err = b.measure(ctx, func() error { return b.scaleFleet(ctx, b.clusters, ofClass) }); err != nil {
+	if results.Creation, err = b.growFleet(ctx, b.clusters, ofClass); err != nil {
 		return results, err
 	}
 	logf("%d clusters of a class: %.1f s, %.0f writes%s", b.clusters, results.Creation.Seconds, sum(results.Creation.Writes), formatTop(results.Creation.Writes))
@@ -112,6 +115,8 @@ func applyClass(ctx context.Context, management client.Client) (class *unstructu
 	for _, one := range content.Objects {
 		object := one.Unstructured
 		object.SetNamespace(classNamespace)
+		// The fleet without a class has the default keys.
+		unstructured.RemoveNestedField(object.Object, "spec", "template", "spec", "kubeadmConfigSpec", "clusterConfiguration")
 		if object.GetKind() == clusterv1.ClusterClassKind {
 			object.SetAnnotations(map[string]string{waves.MaxChangingAnnotation: fmt.Sprint(waveSize), waves.FirstAnnotation: "stage=canary"})
 			class, object = object, withMaxPods(object, 1000)

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,41 +23,31 @@ type fleetRun struct {
 type comparedFigure struct {
 	label, format string
 	value         func(fleetRun) float64
-	// aim is for a comparison with aimBase, and met reports whether the figure or its ratio meets it; nil without an aim.
-	aim string
-	met func(figure, ratio float64) bool
 }
 
-// aimBase is the commit that the aims refer to.
-const aimBase = "9059567f"
-
-func ratioAtMost(limit float64) func(_, ratio float64) bool {
-	return func(_, ratio float64) bool { return ratio <= limit }
-}
+// upstreamAim is the least ratio of the clusters a minute to those of Cluster API's managers.
+const upstreamAim = 8
 
 // comparedFigures leave out the first cluster, as the creation does.
 var comparedFigures = []comparedFigure{
-	{"clusters per minute until all are Available", "%.1f", func(r fleetRun) float64 { return float64(r.Clusters-1) * 60 / r.Creation.Seconds },
-		"ratio at least 1.5", func(_, ratio float64) bool { return ratio >= 1.5 }},
-	{"CPU seconds per cluster", "%.2f", func(r fleetRun) float64 { return sum(r.Creation.CPU) / float64(r.Clusters-1) }, "", nil},
-	{"of these in kube-apiserver", "%.2f", func(r fleetRun) float64 { return r.Creation.CPU["kube-apiserver"] / float64(r.Clusters-1) }, "", nil},
-	{"write requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Writes) / float64(r.Machines-machinesPerCluster) },
-		"at most 16", func(writes, _ float64) bool { return writes <= 16 }},
-	{"read requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Reads) / float64(r.Machines-machinesPerCluster) },
-		"at most 6", func(reads, _ float64) bool { return reads <= 6 }},
-	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) }, "", nil},
-	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds },
-		"ratio at most 0.5", ratioAtMost(0.5)},
-	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() }, "", nil},
+	{"clusters per minute until all are Available", "%.1f", func(r fleetRun) float64 { return float64(r.Clusters-1) * 60 / r.Creation.Seconds }},
+	{"CPU seconds per cluster", "%.2f", func(r fleetRun) float64 { return sum(r.Creation.CPU) / float64(r.Clusters-1) }},
+	{"of these in kube-apiserver", "%.2f", func(r fleetRun) float64 { return r.Creation.CPU["kube-apiserver"] / float64(r.Clusters-1) }},
+	{"write requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Writes) / float64(r.Machines-machinesPerCluster) }},
+	{"read requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Reads) / float64(r.Machines-machinesPerCluster) }},
+	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) }},
+	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds }},
+	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() }},
 }
 
 // measureComparison alternates between this build and the base. Both use the same Kubernetes programs.
-func (b *benchmark) measureComparison(ctx context.Context, _ string) (string, error) {
+func (b *benchmark) measureComparison(ctx context.Context) (string, error) {
 	folder, err := b.slipway(ctx, "image", "binaries", "--kubernetes-version", b.version)
 	if err != nil {
 		return "", err
 	}
 	b.binaries = strings.TrimSpace(folder)
+	b.ownProgram = b.program
 	programs := [2]string{b.program, b.base}
 	var runs [3][]fleetRun
 	for range b.runs {
@@ -87,7 +78,7 @@ func (b *benchmark) measureSide(ctx context.Context, program string) (run fleetR
 	if err := b.start(ctx); err != nil {
 		return run, err
 	}
-	if run.scaleResults, err = b.measureFleet(ctx); err != nil {
+	if run.scaleResults, err = b.measureFleet(ctx); err != nil || b.onlyCreation {
 		return run, err
 	}
 	if _, err := b.slipway(ctx, "down"); err != nil {
@@ -104,8 +95,8 @@ func (b *benchmark) comparisonTable(own, base, upstream []fleetRun) string {
 	name := filepath.Base(filepath.Dir(b.base))
 	target := fmt.Sprintf("bench-scale BASE=%s N=%d RUNS=%d", name, b.clusters, b.runs)
 	header := []string{fmt.Sprint(b.clusters, " clusters"), "Slipway", "`" + name + "`", "Ratio"}
-	if name == aimBase {
-		header = append(header, "Aim")
+	if b.onlyCreation {
+		target += " ONLY=creation"
 	}
 	if len(upstream) > 0 {
 		header, target = append(header, "Cluster API's managers"), target+" UPSTREAM=1"
@@ -114,14 +105,19 @@ func (b *benchmark) comparisonTable(own, base, upstream []fleetRun) string {
 	text.line("| %s |\n|---|%s", strings.Join(header, " | "), strings.Repeat("---:|", len(header)-1))
 	for _, figure := range comparedFigures {
 		ours, theirs := figure.median(own), figure.median(base)
-		row := []string{figure.label, figure.cell(ours), figure.cell(theirs), fmt.Sprintf("%.2f", ours/theirs)}
-		if name == aimBase {
-			row = append(row, markMissed(figure.aim, figure.met == nil || figure.met(ours, ours/theirs)))
+		if ours == 0 || math.IsNaN(ours) {
+			continue // it was not measured
 		}
+		row := []string{figure.label, figure.cell(ours), figure.cell(theirs), fmt.Sprintf("%.2f", ours/theirs)}
 		if len(upstream) > 0 {
 			row = append(row, figure.cell(figure.median(upstream)))
 		}
 		text.line("| %s |", strings.Join(row, " | "))
+	}
+	if rate, cpu := comparedFigures[0], comparedFigures[1]; len(upstream) > 0 {
+		ratio := rate.median(own) / rate.median(upstream)
+		text.line("\nSlipway creates %.1f times as many clusters a minute as Cluster API (aim: %s), which takes %.1f times the CPU time.",
+			ratio, markMissed(fmt.Sprint("at least ", upstreamAim), ratio >= upstreamAim), cpu.median(upstream)/cpu.median(own))
 	}
 	return text.String()
 }

@@ -24,11 +24,12 @@ func TestComparisonTable(t *testing.T) {
 	table := b.comparisonTable(runs(10, 99, 5), runs(20, 40), runs(100))
 	for _, line := range []string{
 		"`make bench-scale BASE=9059567f N=11 RUNS=3 UPSTREAM=1`",
-		"| clusters per minute until all are Available | 60.0 | 22.5 | 2.67 | ratio at least 1.5 | 6.0 |",
-		"| CPU seconds per cluster | 1.50 | 4.50 | 0.33 |  | 15.00 |",
+		"| clusters per minute until all are Available | 60.0 | 22.5 | 2.67 | 6.0 |",
+		"| CPU seconds per cluster | 1.50 | 4.50 | 0.33 | 15.00 |",
 		"| write requests per machine | 20.0 | 20.0 | 1.00 |",
-		"| read requests per machine | 7.0 | 21.0 | 0.33 | at most 6, **missed** | 70.0 |",
+		"| read requests per machine | 7.0 | 21.0 | 0.33 | 70.0 |",
 		"| highest resident memory of all processes, MiB | 1024 | 1024 | 1.00 |",
+		"10.0 times as many clusters a minute as Cluster API (aim: at least 8), which takes 10.0 times the CPU time",
 	} {
 		if !strings.Contains(table, line) {
 			t.Errorf("%q is missing in:\n%s", line, table)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,13 +23,6 @@ const (
 	machinesPerCluster = 4
 	fleetTimeout       = 2 * time.Hour
 )
-
-// scaleFleet creates clusters up to this number, and waits until all are Available.
-func (b *benchmark) scaleFleet(ctx context.Context, clusters int, flags ...string) error {
-	_, err := b.slipway(ctx, append([]string{"simulate", "fleet", "--name", fleetName, "--clusters", strconv.Itoa(clusters),
-		"--machines-per-cluster", strconv.Itoa(machinesPerCluster), "--kubernetes-version", b.version, "--wait=" + fleetTimeout.String()}, flags...)...)
-	return err
-}
 
 func (b *benchmark) deleteFleet(ctx context.Context) error {
 	_, err := b.slipway(ctx, "simulate", "fleet", "--name", fleetName, "--delete", "--wait="+fleetTimeout.String())

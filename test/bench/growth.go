@@ -21,7 +21,7 @@ type growthStep struct {
 }
 
 // measureGrowth creates one fleet in steps, so that small and large fleets share a run.
-func (b *benchmark) measureGrowth(ctx context.Context, _ string) (string, error) {
+func (b *benchmark) measureGrowth(ctx context.Context) (string, error) {
 	if b.clusters < 20 {
 		return "", fmt.Errorf("a fleet of %d clusters is too small to grow in steps: use at least 20", b.clusters)
 	}
@@ -36,7 +36,7 @@ func (b *benchmark) measureGrowth(ctx context.Context, _ string) (string, error)
 	steps := []growthStep{{from: 1, to: b.clusters / 10}, {from: b.clusters / 10, to: b.clusters / 2}, {from: b.clusters / 2, to: b.clusters}}
 	for i := range steps {
 		step := &steps[i]
-		if step.creation, err = b.measure(ctx, func() error { return b.scaleFleet(ctx, step.to) }); err != nil {
+		if step.creation, err = b.growFleet(ctx, step.to, withoutClass); err != nil {
 			return "", err
 		}
 		if step.settled, err = b.measureSettled(ctx); err != nil {

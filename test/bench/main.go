@@ -2,7 +2,7 @@
 
 // Command bench measures the figures of docs/performance.md. Its modes are:
 //
-//	quickstart  the creation of a cluster until all nodes are Ready, by phase
+//	quickstart  the creation of a cluster until its default add-ons run, by phase
 //	hosts       the same on empty hosts, over SSH
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
@@ -29,7 +29,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -38,7 +37,6 @@ import (
 	"github.com/go-logr/logr"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
@@ -51,18 +49,21 @@ const clusterName = "bench"
 // benchmark is one run of this command.
 type benchmark struct {
 	// The flags.
-	version     string
-	fromVersion string
-	onlyInPlace bool
-	workers     int
-	runs        int
-	clusters    int
-	jsonPath    string
-	base        string
-	upstream    bool
+	version      string
+	fromVersion  string
+	onlyInPlace  bool
+	workers      int
+	runs         int
+	clusters     int
+	jsonPath     string
+	base         string
+	upstream     bool
+	onlyCreation bool
 
 	// program is the slipway to run, and binaries its folder of Kubernetes programs; empty for the one that it builds.
 	program, binaries string
+	// ownProgram is this build, while program is a side of a comparison.
+	ownProgram string
 	// inMemory is true if the run needs no container engine.
 	inMemory bool
 	// home is the data directory of the management cluster, and id its ID, a label of all its containers.
@@ -78,7 +79,7 @@ type benchmark struct {
 }
 
 // A mode runs a set of measurements, and returns their tables.
-type mode func(b *benchmark, ctx context.Context, networkManifest string) (string, error)
+type mode func(b *benchmark, ctx context.Context) (string, error)
 
 var modes = map[string]mode{
 	"quickstart": (*benchmark).measureQuickstart,
@@ -102,8 +103,10 @@ func main() {
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
 	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, growth, compare and move, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
-	flag.StringVar(&b.base, "base", "", "the other slipway of mode compare; the tables show the name of its folder")
+	flag.StringVar(&b.base, "base", "", "the other slipway of the modes compare, quickstart and hosts")
+	flag.StringVar(&b.program, "program", b.program, "the slipway to measure")
 	flag.BoolVar(&b.upstream, "upstream", false, "add Cluster API's managers to mode compare")
+	flag.BoolVar(&b.onlyCreation, "only-creation", false, "leave the settled fleet and the restart out of mode compare")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -115,8 +118,12 @@ func main() {
 		os.Exit(2)
 	}
 	b.inMemory = slices.Contains([]string{"scale", "growth", "compare", "move"}, modeName)
-	if (modeName == "compare") != (b.base != "") {
-		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and other modes do not take it")
+	if (modeName == "compare") != (b.base != "") && modeName != "quickstart" && modeName != "hosts" {
+		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and only quickstart and hosts take it too")
+		os.Exit(2)
+	}
+	if b.onlyCreation && modeName != "compare" && os.Getenv(processesVariable) == "" {
+		fmt.Fprintln(os.Stderr, "bench: -only-creation is for -mode compare")
 		os.Exit(2)
 	}
 	if b.clusters < 2 || b.runs < 1 {
@@ -156,11 +163,7 @@ func (b *benchmark) run(ctx context.Context, measure mode) (err error) {
 	if err := b.start(ctx); err != nil {
 		return err
 	}
-	networkManifest := filepath.Join(b.home, "network.yaml")
-	if err := os.WriteFile(networkManifest, []byte(network.Manifest()), 0o600); err != nil {
-		return fmt.Errorf("write network manifest: %w", err)
-	}
-	tables, err := measure(b, ctx, networkManifest)
+	tables, err := measure(b, ctx)
 	if err != nil {
 		return err
 	}

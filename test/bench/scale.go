@@ -56,17 +56,23 @@ type measurement struct {
 func (b *benchmark) measureFleet(ctx context.Context) (scaleResults, error) {
 	results := scaleResults{Clusters: b.clusters, Machines: b.clusters * machinesPerCluster}
 	// The first cluster is separate, because it also makes the controllers watch the kinds of the provider.
-	first, err := b.measure(ctx, func() error { return b.scaleFleet(ctx, 1) })
+	first, err := b.growFleet(ctx, 1, withoutClass)
 	if err != nil {
 		return results, err
 	}
 	results.SingleSeconds = first.Seconds
 	logf("first cluster: %.1f s", first.Seconds)
-	if results.Creation, err = b.measure(ctx, func() error { return b.scaleFleet(ctx, b.clusters) }); err != nil {
+	if results.Creation, err = b.growFleet(ctx, b.clusters, withoutClass); err != nil {
 		return results, err
 	}
 	logf("%d clusters: %.1f s, %.0f writes, %.0f reads%s",
 		b.clusters, results.Creation.Seconds, sum(results.Creation.Writes), sum(results.Creation.Reads), formatTop(results.Creation.Reads))
+	for _, key := range topKeys(results.Creation.Writes, 20) {
+		logf("%6.1f %s for each cluster", results.Creation.Writes[key]/float64(b.clusters-1), key)
+	}
+	if b.onlyCreation {
+		return results, nil
+	}
 	state, err := standalone.Status(ctx, b.home)
 	if err != nil {
 		return results, err
@@ -90,7 +96,7 @@ func (b *benchmark) measureSettled(ctx context.Context) (measurement, error) {
 }
 
 // measureScale also changes the fleet and deletes it.
-func (b *benchmark) measureScale(ctx context.Context, _ string) (string, error) {
+func (b *benchmark) measureScale(ctx context.Context) (string, error) {
 	results, err := b.measureFleet(ctx)
 	if err != nil {
 		return "", err

@@ -36,7 +36,7 @@ func (b *benchmark) scaleTables(r scaleResults) string {
 	text.line("| replacement of all control planes | %.1f s |", r.Rollout.Seconds)
 	text.line("| deletion of all clusters | %.1f s |", r.Deletion.Seconds)
 	class := r.Class
-	text.line("| with a ClusterClass: CPU time and write requests per cluster, compared with the rows above | %.2f s (%.2f times), %.1f (%.2f times) |",
+	text.line("| with a ClusterClass without health checks: CPU time and writes per cluster, compared with the above | %.2f s (%.2f times), %.1f (%.2f times) |",
 		sum(class.Creation.CPU)/clusters, sum(class.Creation.CPU)/sum(creation.CPU), sum(class.Creation.Writes)/clusters, sum(class.Creation.Writes)/sum(creation.Writes))
 	text.line("| with a ClusterClass: `slipway plan` for a change of the class | %.1f s |", class.PlanSeconds)
 	text.line("| with a ClusterClass: replacement of all control planes in %d waves, stopped for %.0f s in wave %d | %.1f s |",

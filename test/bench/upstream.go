@@ -34,7 +34,8 @@ func (b *benchmark) measureUpstream(ctx context.Context) (run fleetRun, err erro
 		return run, err
 	}
 	results := filepath.Join(b.home, "upstream.json")
-	arguments, err := json.Marshal([]string{self, "-mode=scale", "-clusters", strconv.Itoa(b.clusters), "-kubernetes-version", b.version, "-json", results})
+	arguments, err := json.Marshal([]string{self, "-mode=scale", "-clusters", strconv.Itoa(b.clusters), "-kubernetes-version", b.version, "-json", results,
+		fmt.Sprint("-only-creation=", b.onlyCreation)})
 	if err != nil {
 		return run, err
 	}
