@@ -21,33 +21,34 @@ import (
 const hostRoot = "opt/slipway-host"
 
 // writeHostArchives writes the node archive and the add-on archive to a directory, which also receives temporary files.
-func (c *nodeContent) writeHostArchives(ctx context.Context, dir string) (node, addons bundles.File, err error) {
+func (c *nodeContent) writeHostArchives(ctx context.Context, dir string, bundle *bundles.Bundle) error {
 	tree := filepath.Join(dir, "tree")
 	if err := c.placeHostPrograms(filepath.Join(tree, hostRoot)); err != nil {
-		return node, addons, err
+		return err
 	}
 	images, err := c.storedImages(ctx, filepath.Join(dir, "images"))
 	if err != nil {
-		return node, addons, err
+		return err
 	}
 	if err := filetree.WriteFile(tree, hostRoot+"/pause-image", []byte(imageNamed(images, "pause")+"\n"), 0o644); err != nil {
-		return node, addons, err
+		return err
 	}
 	export := imageExport{Path: filepath.Join(dir, "addons.tar"), Images: []string{imageNamed(images, "kube-proxy"), imageNamed(images, "coredns")}}
 	if err := c.writeImageStore(ctx, tree, "/"+hostRoot+"/snapshots", images, &export); err != nil {
-		return node, addons, err
+		return err
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
-		node, err = writeBundleFile(filepath.Join(dir, "node"), 0o644, compressed(ctx, func(w io.Writer) error { return writeHostTree(w, tree) }))
+		bundle.Parts = nil
+		bundle.Node, err = writeBundleFile(filepath.Join(dir, "node"), 0o644,
+			compressedInParts(ctx, &bundle.Parts, func(w io.Writer) error { return writeHostTree(w, tree) }))
 		return err
 	})
 	group.Go(func() (err error) {
-		addons, err = writeBundleFile(filepath.Join(dir, "addons"), 0o644, compressed(ctx, contentOf(export.Path)))
+		bundle.Addons, err = writeBundleFile(filepath.Join(dir, "addons"), 0o644, compressed(ctx, contentOf(export.Path)))
 		return err
 	})
-	err = group.Wait()
-	return node, addons, err
+	return group.Wait()
 }
 
 // placeHostPrograms links the programs of a host into a directory.
@@ -73,7 +74,7 @@ func (c *nodeContent) placeHostPrograms(root string) error {
 func writeHostTree(w io.Writer, tree string) error {
 	archive := tar.NewWriter(w)
 	for _, dir := range []string{hostRoot, containerdRoot} {
-		files := oci.LayerWriter{Archive: archive, Dir: tree, Owners: oci.OwnedByRoot, Names: map[oci.Inode]string{}}
+		files := oci.LayerWriter{Archive: archive, Dir: tree, Names: map[oci.Inode]string{}}
 		if err := filepath.WalkDir(filepath.Join(tree, dir), files.Add); err != nil {
 			return err
 		}

@@ -179,7 +179,10 @@ func (b *bundleBuild) prepare(ctx context.Context) error {
 	if err := b.native.Ensure(ctx, b.toolSets...); err != nil {
 		return err
 	}
-	return debianbase.EnsureNetfilter(ctx, b.options, cache, b.architecture)
+	if err := debianbase.EnsureNetfilter(ctx, b.options, cache, b.architecture); err != nil {
+		return err
+	}
+	return errors.Join(b.target.Confirm(ctx, b.targetSets()...), b.native.Confirm(ctx, b.toolSets...))
 }
 
 // targetSets returns the sets of all programs in the bundle.
@@ -204,7 +207,7 @@ func (b *bundleBuild) build(ctx context.Context, content string) (buildenv.Image
 			return buildenv.Image{}, err
 		}
 		b.release.Etcd = etcd.Version // can be another patch release than the sources have
-		if next.Node, next.Addons, err = b.writeHostArchives(ctx, stage); err != nil {
+		if err := b.writeHostArchives(ctx, stage, &next.Bundle); err != nil {
 			return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
 		}
 	}

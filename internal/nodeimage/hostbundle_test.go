@@ -276,7 +276,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 	earlier.Inputs.AgentSources, earlier.AddonImages = "", first.AddonImages
 	buildtest.Succeed(t, folder.replace(earlier, []byte("{}")))
 	expectOutdated(true)
-	if same := build(false); same != first {
+	if same := build(false); !cmp.Equal(same, first) {
 		t.Errorf("with the same sources, %+v became %+v", first, same)
 	}
 	expectOutdated(false)
@@ -288,7 +288,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 	if _, err := HostBundle(runtime.GOARCH)(t.Context(), f.options); err == nil {
 		t.Error("the build did not compile the changed agent")
 	}
-	if kept, err := bundles.Find(f.options.CacheDir, f.options.Version, runtime.GOARCH); err != nil || kept != first {
+	if kept, err := bundles.Find(f.options.CacheDir, f.options.Version, runtime.GOARCH); err != nil || !cmp.Equal(kept, first) {
 		t.Errorf("after a failed build, %+v became %+v, %v", first, kept, err)
 	}
 	f.fill(t, runtime.GOARCH, "second agent")

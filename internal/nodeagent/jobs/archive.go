@@ -101,8 +101,15 @@ func (h *Host) readUpload(sum string, read func(io.Reader) error) error {
 }
 
 // unpackUpload installs the node archive in a host that has none of its files. They get their places only after the check.
-func (h *Host) unpackUpload(sum string, to *Host) error {
-	if err := h.readUpload(sum, to.unpack); err != nil {
+func (h *Host) unpackUpload(sum string, to *Host, kept ...keptPart) error {
+	changed := false
+	err := h.readUpload(sum, func(upload io.Reader) (err error) {
+		changed, err = h.withKept(upload, kept, to.unpack)
+		return err
+	})
+	if changed { // the next upload has other parts, and so another name
+		return errors.Join(err, h.tree.Remove(uploadFolder+"/"+sum))
+	} else if err != nil {
 		return err
 	}
 	for _, folder := range []string{programFolder, storeFolder} {

@@ -23,6 +23,7 @@ func (h *Host) Stage(input io.Reader) error {
 	var request struct {
 		Agent, Archive string
 		Originals      []string
+		Kept           []keptPart
 	}
 	if err := json.NewDecoder(io.LimitReader(input, 32<<20)).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
@@ -44,7 +45,7 @@ func (h *Host) Stage(input io.Reader) error {
 		}
 		if request.Archive == "" {
 			image = h.tree
-		} else if err := h.stageImage(r, s, image, request.Agent, request.Archive); err != nil {
+		} else if err := h.stageImage(r, s, image, request.Agent, request.Archive, request.Kept); err != nil {
 			return err
 		}
 		installed := configuration(s, strings.TrimSpace(image.Text(programFolder+"/pause-image")))
@@ -63,12 +64,12 @@ func (h *Host) Stage(input io.Reader) error {
 	})
 }
 
-func (h *Host) stageImage(r *record, s settings, image undo.Tree, agent, archive string) error {
+func (h *Host) stageImage(r *record, s settings, image undo.Tree, agent, archive string, kept []keptPart) error {
 	if _, err := h.verifyUpload(agent); err != nil {
 		return err
 	}
 	staged := &Host{tree: image, system: h.system}
-	if err := h.unpackUpload(archive, staged); err != nil {
+	if err := h.unpackUpload(archive, staged, kept...); err != nil {
 		return err
 	}
 	files, links, err := staged.installedFiles(s)

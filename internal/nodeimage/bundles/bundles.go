@@ -35,6 +35,16 @@ type File struct {
 	SHA256 string `json:"sha256"` // hexadecimal
 }
 
+// Part is a program in the node archive that is compressed by itself, so that it can be left out for a host that has it.
+type Part struct {
+	// File and Offset describe it in the tar archive.
+	File
+	Offset int64 `json:"offset"`
+	// Begin and End are the bounds of its frame in the compressed file.
+	Begin int64 `json:"begin"`
+	End   int64 `json:"end"`
+}
+
 // Bundle has the files for the hosts of one Kubernetes version and architecture.
 type Bundle struct {
 	Version      string `json:"version"`
@@ -43,6 +53,8 @@ type Bundle struct {
 	Agent File `json:"agent"`
 	// Node is a tar archive, compressed with zstd, of a node's programs and containerd's store of images.
 	Node File `json:"node"`
+	// Parts are in the order of Node. Bundles of earlier versions have none.
+	Parts []Part `json:"parts,omitempty"`
 	// Addons is an image archive, compressed with zstd, of kube-proxy and CoreDNS.
 	Addons File `json:"addons"`
 	// AddonImages is the tag of the images of storage, load balancer and metrics in Node. Bundles of earlier versions have none.

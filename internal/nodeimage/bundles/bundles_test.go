@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+	"reflect"
 	"testing"
 )
 
@@ -43,7 +43,7 @@ func TestFindAndList(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("SLIPWAY_CACHE", cache)
 	want, _ := writeBundle(t, cache)
-	if got, err := Find("", "1.37.3", "arm64"); err != nil || got != want {
+	if got, err := Find("", "1.37.3", "arm64"); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("Find = %+v, %v; want %+v", got, err, want)
 	}
 	for _, other := range [][2]string{{"v1.37.3", "amd64"}, {"v1.37.2", "arm64"}, {"v1/../v1.37.3", "arm64"}, {"v1.37.3", "arm64/."}, {"", ""}} {
@@ -53,7 +53,7 @@ func TestFindAndList(t *testing.T) {
 	}
 	write(t, filepath.Join(cache, Folder, ".unfinished-v1.37.3-amd64-1", ManifestFile), "{}")
 	write(t, filepath.Join(cache, Folder, "v1.36.1-amd64"), "no folder")
-	if got, err := List(cache); err != nil || !slices.Equal(got, []Bundle{want}) {
+	if got, err := List(cache); err != nil || !reflect.DeepEqual(got, []Bundle{want}) {
 		t.Errorf("List = %+v, %v; want only %+v", got, err, want)
 	}
 }

@@ -96,7 +96,7 @@ func (h *hosts) findBundles(ctx context.Context) ([]bundles.Bundle, error) {
 			return nil, fmt.Errorf("the successor of Machine %s would need the bundle %s; build it here with: %s", machine.Name, build.Name, build.Command)
 		case err != nil:
 			return nil, err
-		case !slices.Contains(needed, bundle):
+		case !slices.ContainsFunc(needed, func(other bundles.Bundle) bool { return other.Node == bundle.Node }):
 			needed = append(needed, bundle)
 		}
 	}

@@ -22,13 +22,13 @@ func claim(ctx context.Context, node cloudconfig.Node, operation Claim) error {
 	return err
 }
 
-func upload(ctx context.Context, node cloudconfig.Node, operation Upload, slice time.Duration) error {
+func upload(ctx context.Context, node cloudconfig.Node, operation Upload, slice time.Duration, kept ...keptPart) error {
 	file, err := os.Open(operation.File.Path)
 	if err != nil {
 		return failure{hostsv1.BundleNotAvailableReason, fmt.Errorf("read %s: %w", operation.File.Name, err)}
 	}
 	defer file.Close()
-	rest := &timedReader{Reader: io.NewSectionReader(file, operation.Offset, operation.File.Size-operation.Offset), limit: slice}
+	rest := &timedReader{Reader: io.LimitReader(without(file, kept, operation.Offset), operation.File.Size-operation.Offset), limit: slice}
 	_, err = run(ctx, node, "UploadFailed", uploadScript, rest, operation.ClaimID, operation.File.SHA256, strconv.FormatInt(operation.Offset, 10))
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
@@ -18,6 +19,7 @@ import (
 // stageScript has the arguments id and the hash of the uploaded agent, which reads standard input. The installed one may be too old.
 // /var may forbid programs.
 const stageScript = `hold "$1"
+rm -f "$dir"/incoming/programs-*
 file=$dir/incoming/$2
 if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "the agent was damaged on its way, and is sent again"; fi
 trap 'rm -f "$agent.next"' EXIT
@@ -66,29 +68,34 @@ func (u updater) Stage(ctx context.Context, staging access.Staging) (bool, error
 	if _, err := record(ctx, node, claimID, changes{Paths: staging.Written}); err != nil || !staging.Programs && len(staging.Removed) == 0 {
 		return err == nil, err
 	}
-	bundle, err := u.client.Bundle(staging.Version, architecture)
+	bundle, err := bundles.Find("", staging.Version, architecture)
 	if err != nil {
 		return false, fmt.Errorf("the controllers have no programs of %[1]s for %[2]s hosts; run slipway image build --hosts --kubernetes-version %[1]s "+
 			"--architecture %[2]s, and slipway pivot again if the cluster manages itself", staging.Version, architecture)
 	}
-	if !staging.Programs {
-		bundle.Node = File{}
+	if done, err := u.send(ctx, node, describeBundle(bundle).Agent); !done {
+		return false, err
 	}
-	for _, file := range []File{bundle.Agent, bundle.Node} {
-		if done, err := u.send(ctx, node, file); !done {
+	var archive File
+	var kept []keptPart
+	if staging.Programs {
+		if archive, kept, err = lacking(ctx, node, claimID, bundle); err != nil {
+			return false, err
+		}
+		if done, err := u.send(ctx, node, archive, kept...); !done {
 			return false, err
 		}
 	}
-	request, _ := json.Marshal(map[string]any{"agent": bundle.Agent.SHA256, "archive": bundle.Node.SHA256, "originals": staging.Removed}) // only strings
+	request, _ := json.Marshal(map[string]any{"agent": bundle.Agent.SHA256, "archive": archive.SHA256, "kept": kept, "originals": staging.Removed}) // plain values
 	_, err = run(ctx, node, "InstallationFailed", stageScript, bytes.NewReader(request), claimID, bundle.Agent.SHA256)
 	return err == nil, err
 }
 
 // send continues an upload for some seconds.
-func (u updater) send(ctx context.Context, node cloudconfig.Node, file File) (done bool, err error) {
+func (u updater) send(ctx context.Context, node cloudconfig.Node, file File, kept ...keptPart) (done bool, err error) {
 	progress, err := u.client.Progress(ctx, u.host)
 	if offset := progress.Received[file.SHA256]; err == nil && offset < file.Size {
-		if err = upload(ctx, node, Upload{On: OnHost(plan.Ref{}, u.host), File: file, Offset: offset}, u.client.slice); err == nil {
+		if err = upload(ctx, node, Upload{On: OnHost(plan.Ref{}, u.host), File: file, Offset: offset}, u.client.slice, kept...); err == nil {
 			progress, err = u.client.Progress(ctx, u.host)
 		}
 	}
