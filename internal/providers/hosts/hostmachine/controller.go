@@ -37,6 +37,9 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 		Name: controllerName, Kind: hosts.MachineKind,
 		Inputs: []engine.Input{
 			engine.For(&hostsv1.HostMachine{}),
+			engine.Watches(&hostsv1.HostMachine{}, forControlPlane).WhenChanged(func(object client.Object) string {
+				return fmt.Sprint(startedControlPlane(*object.(*hostsv1.HostMachine)))
+			}),
 			engine.Watches(&hostsv1.Host{}, forHost),
 			engine.Watches(&clusterv1.Machine{}, forMachine).WhenChanged(machineFingerprint),
 			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
@@ -84,6 +87,14 @@ func forHost(ctx context.Context, reader engine.Reader, host client.Object) []en
 	return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(machine *hostsv1.HostMachine) bool {
 		return machine.Spec.Claim == nil || machine.Spec.Claim.Host == host.GetName()
 	}, client.InNamespace(host.GetNamespace()))
+}
+
+// forControlPlane returns the machines that may be waiting for the installation of a control plane.
+func forControlPlane(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+	if !startedControlPlane(*object.(*hostsv1.HostMachine)) {
+		return nil
+	}
+	return ofCluster(ctx, reader, object.GetNamespace(), object.GetLabels()[clusterv1.ClusterNameLabel])
 }
 
 // forMachine returns the HostMachine of a Machine. For a control plane it returns all of the cluster: they need the images of its

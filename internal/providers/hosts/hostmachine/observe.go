@@ -45,6 +45,8 @@ type Snapshot struct {
 	// add-on images the node needs.
 	OtherControlPlanes int
 	OtherVersions      []string
+	// BeforeFirst is true for a worker until the bootstrap of the first control plane begins, whose Machine may not exist yet.
+	BeforeFirst bool
 	// NodeNameHolder is another Machine whose Node has the host's name; empty for none.
 	NodeNameHolder string
 	// NotAdmitting is a Host whose firewall lacks the new node; empty for none.
@@ -110,7 +112,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		// The Nodes are read first: if the host then still has this machine's claim, none of them belongs to a later machine.
 		observeEarlierNodes(ctx, reader, &s)
 		o.observeHost(ctx, &s)
-		err = cmp.Or(o.observeRecovery(ctx, reader, &s), o.observeRepair(ctx, reader, &s), observeFirewalls(ctx, reader, &s))
+		err = cmp.Or(o.observeRecovery(ctx, reader, &s), o.observeRepair(ctx, reader, &s), observeFirewalls(ctx, reader, &s), observeFirst(ctx, reader, &s))
 	}
 	return s, cmp.Or(err, ctx.Err())
 }
@@ -190,6 +192,16 @@ func observeOtherMachines(ctx context.Context, reader engine.Reader, s *Snapshot
 	slices.Sort(s.OtherVersions)
 	s.OtherVersions = slices.Compact(s.OtherVersions)
 	return nil
+}
+
+func observeFirst(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	if machines.IsControlPlane(s.Machine) || controlPlaneInitialized(s.Cluster) || s.HostCluster == nil || !s.Cluster.Spec.ControlPlaneRef.IsDefined() {
+		return nil
+	}
+	list := &hostsv1.HostMachineList{}
+	err := reader.List(ctx, list, inCluster(s.Machine.Namespace, s.Cluster.Name)...)
+	s.BeforeFirst = !slices.ContainsFunc(list.Items, startedControlPlane)
+	return err
 }
 
 // observeHost connects to the host only if the machine has work there.

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
@@ -21,7 +22,11 @@ import (
 
 const defaultBootstrapTimeoutSeconds = 900
 
-// planNode installs and bootstraps the node on the claimed host. It installs at once, while the bootstrap data may still be missing.
+// headStart limits how long the first control plane has the controllers' network for itself. Workers cannot join before it has
+// initialized the cluster, so they get their programs during that time.
+const headStart = time.Minute
+
+// planNode installs and bootstraps the node on the claimed host. It installs while the bootstrap data may still be missing.
 func planNode(s Snapshot) plan.Decision {
 	later := s.Now.Add(recheckInterval)
 	if s.Problem != nil && s.Problem.Reason != hostsv1.HostUnreachableReason {
@@ -77,6 +82,9 @@ func planInstallation(s Snapshot) plan.Decision {
 	if !found {
 		return plan.Block(hostsv1.BundleNotAvailableReason, fmt.Sprintf("the controllers have no programs of %s for %s hosts; run %s",
 			version, system.Architecture, buildCommand(s, version))).RecheckAt(s.Now.Add(recheckInterval))
+	}
+	if end := lifecycle.Created(s.HostMachine).Add(headStart); s.BeforeFirst && s.Now.Before(end) {
+		return plan.Wait("WaitingForHost", "the first control plane gets its programs first").RecheckAt(end)
 	}
 	if decided, needed := upload(s, bundle.Agent, bundle.Node); needed {
 		return decided

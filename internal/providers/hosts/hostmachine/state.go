@@ -65,6 +65,12 @@ func controlPlaneInitialized(cluster *clusterv1.Cluster) bool {
 	return ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false)
 }
 
+// startedControlPlane reports whether a HostMachine is a control plane whose bootstrap has begun.
+func startedControlPlane(machine hostsv1.HostMachine) bool {
+	_, controlPlane := machine.Labels[clusterv1.MachineControlPlaneLabel]
+	return controlPlane && ptr.Deref(machine.Status.Initialization.Provisioned, false)
+}
+
 // need returns the machine's requirements. In the cluster of another provider, that provider serves the endpoint.
 func need(s Snapshot) hosts.Need {
 	infrastructure := hostsv1.HostClusterSpec{EndpointType: hostsv1.EndpointLoadBalancer}
