@@ -2,20 +2,22 @@
 # SPDX-License-Identifier: Apache-2.0
 # The baseline for changes of a cluster. It adds two control planes to a cluster of one control plane and one worker, then
 # replaces all machines with ones of a newer version: the control planes one after the other, and the worker last. Images, load
-# balancer, and the steps of kubeadm and on etcd are the same as with Slipway. The script boots each machine while the previous
+# balancer, flags, and the steps of kubeadm and on etcd are the same as with Slipway. The script boots each machine while the previous
 # one joins, copies images before they are needed, and omits all checks that the next step does not require.
 #
-#   baseline-upgrade.sh OLD-IMAGE NEW-IMAGE LOAD-BALANCER-IMAGE MANIFEST KUBECONFIG
+#   baseline-upgrade.sh OLD-IMAGE NEW-IMAGE LOAD-BALANCER-IMAGE SETUP KUBECONFIG
 #
 # It prints "<phase> <seconds>" lines. The phases scale-up and upgrade start the clock, so they are 0. Before them the script
 # writes KUBECONFIG, a kubeconfig with the endpoint of the cluster.
 #
 # It removes the containers at the end and after an interruption. Their network has no route out of the host.
 set -euo pipefail
-old_image=$1 new_image=$2 balancer_image=$3 manifest=$4 kubeconfig=$5
+old_image=$1 new_image=$2 balancer_image=$3 setup=$4 kubeconfig=$5
 name=slipway-baseline-$$
 # shellcheck source-path=SCRIPTDIR source=nodes.sh
 . "$(dirname "$0")/nodes.sh"
+# shellcheck source-path=SCRIPTDIR source=steps.sh
+. "$(dirname "$0")/steps.sh"
 old=("$name-old-1" "$name-old-2" "$name-old-3") new=("$name-new-1" "$name-new-2" "$name-new-3")
 old_worker=$name-old-worker new_worker=$name-new-worker
 balancer=$name-lb
@@ -94,8 +96,6 @@ import_images() {
 	for file in "$1"/*; do docker exec -i "$2" ctr -n k8s.io images import - <"$file" >/dev/null 2>"$work/import-$2" || { cat "$work/import-$2" >&2; return 1; }; done
 }
 
-join_control_plane() { join_node "$1" "$endpoint" "controlPlane: {localAPIEndpoint: {bindPort: 6443}}"; }
-
 remove_node() {
 	docker rm -fv "$1" >/dev/null
 	kubectl delete node "$1" >/dev/null
@@ -124,10 +124,10 @@ endpoint=$(address "$balancer")
 boot "$old_worker" "$old_image"
 start_node "${old[0]}" "$old_image"
 set_backends "${old[0]}"
-init_node "${old[0]}" "$endpoint" "${old_image##*:}"
-kubectl apply -f - <"$manifest" >/dev/null
+bootstrap "${old[0]}" Init
+apply network
 wait_for_boot "$old_worker"
-join_node "$old_worker" "$endpoint"
+bootstrap "$old_worker" JoinWorker
 kubectl wait --for=condition=Ready node --all --timeout=180s >/dev/null
 kubectl -n kube-system rollout status deployment/coredns --timeout=180s >/dev/null
 (umask 077 && docker exec "${old[0]}" sed "s|server: .*|server: https://$(docker port "$balancer" 6443/tcp | head -n 1)|" /etc/kubernetes/admin.conf >"$kubeconfig")
@@ -139,7 +139,7 @@ boot "${old[2]}" "$old_image" copy_authorities
 phases=(scale-up-second scale-up-third)
 for i in 1 2; do
 	wait_for_boot "${old[i]}"
-	join_control_plane "${old[i]}"
+	bootstrap "${old[i]}" JoinControlPlane
 	set_backends "${old[@]:0:i+1}"
 	report "${phases[i-1]}"
 done
@@ -168,7 +168,7 @@ for i in 0 1 2; do
 	2) boot "$new_worker" "$new_image" ;;
 	*) boot "${new[i + 1]}" "$new_image" prepare_control_plane ;;
 	esac
-	join_control_plane "${new[i]}"
+	bootstrap "${new[i]}" JoinControlPlane
 	admin_node=${new[i]}
 	set_backends "${old[@]:i+1}" "${new[@]:0:i+1}"
 	drain "${old[i]}"
@@ -193,7 +193,7 @@ for image in "${images[@]}"; do
 	esac
 done
 wait_for_boot "$new_worker"
-join_node "$new_worker" "$endpoint"
+bootstrap "$new_worker" JoinWorker
 drain "$old_worker"
 remove_node "$old_worker"
 report upgrade-workers

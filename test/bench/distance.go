@@ -38,7 +38,7 @@ type distantCluster struct {
 }
 
 // measureDistances takes a cluster through its life at each distance.
-func (b *benchmark) measureDistances(ctx context.Context, _ string) (string, error) {
+func (b *benchmark) measureDistances(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	management, err := newCachedClient(ctx, b.kubeconfig())

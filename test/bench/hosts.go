@@ -28,46 +28,45 @@ const (
 
 var hostPhases = []phase{
 	{phaseChecked, "all hosts are added and checked"},
-	{phaseInstalled, "it is unpacked and containerd runs on all hosts"},
+	{phaseInstalled, "containerd runs on the control plane"},
 	{phaseInitialized, "`kubeadm init` is done"},
 	{phaseJoined, "`kubeadm join` is done on all workers"},
-	{phaseReady, "**all nodes are Ready**"},
+	{phaseReady, "all nodes are Ready"},
+	{phaseComplete, "**CoreDNS and the default add-ons run**"},
 }
 
 // measureHosts turns new hosts into clusters with and without Slipway, alternating.
-func (b *benchmark) measureHosts(ctx context.Context, networkManifest string) (string, error) {
-	if _, err := b.slipway(ctx, "image", "build", "--hosts", "--kubernetes-version", b.version); err != nil {
-		return "", err
+func (b *benchmark) measureHosts(ctx context.Context) (string, error) {
+	var bundle bundles.Bundle
+	onNewHosts := func(measure func(*testhosts.Network, []string) (phaseTimes, error)) creation {
+		return func() (_ phaseTimes, err error) {
+			// Each program sends the bundle that it builds.
+			if _, err := b.slipway(ctx, "image", "build", "--hosts", "--kubernetes-version", b.version); err != nil {
+				return nil, err
+			}
+			if bundle, err = bundles.Find("", b.version, runtime.GOARCH); err != nil {
+				return nil, err
+			}
+			return b.withHosts(ctx, measure)
+		}
 	}
-	bundle, err := bundles.Find("", b.version, runtime.GOARCH)
+	tables, err := b.creationsInTurns(ctx, hostPhases, onNewHosts(func(network *testhosts.Network, logins []string) (phaseTimes, error) {
+		setup, err := b.writeSetup(ctx, b.version, "--provider", "hosts", "--endpoint", network.VirtualIP())
+		if err != nil {
+			return nil, err
+		}
+		arguments := append([]string{bundle.Node.Path, setup, network.KeyFile}, logins...)
+		return runBaseline(ctx, func(string) error { return nil }, "test/bench/baseline-hosts.sh", arguments...)
+	}), onNewHosts(func(network *testhosts.Network, logins []string) (phaseTimes, error) {
+		return b.measureCreationOnHosts(ctx, network, logins)
+	}))
 	if err != nil {
 		return "", err
-	}
-	var slipway, baseline []phaseTimes
-	for i := range b.runs {
-		times, err := b.withHosts(ctx, func(network *testhosts.Network, logins []string) (phaseTimes, error) {
-			return runBaseline(ctx, func(string) error { return nil }, "test/bench/baseline-hosts.sh",
-				append([]string{b.version, bundle.Node.Path, networkManifest, network.KeyFile}, logins...)...)
-		})
-		if err != nil {
-			return "", err
-		}
-		logf("baseline %d: %s", i+1, times)
-		baseline = append(baseline, times)
-		times, err = b.withHosts(ctx, func(network *testhosts.Network, logins []string) (phaseTimes, error) {
-			return b.measureCreationOnHosts(ctx, network, logins)
-		})
-		if err != nil {
-			return "", err
-		}
-		logf("slipway %d: %s", i+1, times)
-		slipway = append(slipway, times)
 	}
 	var text tableWriter
 	subject := fmt.Sprintf("%s (an archive of %d MB), 1 control plane and %d workers", b.version, bundle.Node.Size/1e6, b.workers)
 	text.line("%s", b.introduction("bench-hosts", subject))
-	text.compare("Seconds since the start until", hostPhases, "all nodes were Ready", 1, slipway, baseline)
-	return text.String(), nil
+	return text.String() + tables, nil
 }
 
 // withHosts runs a measurement on hosts that have just booted.
@@ -97,7 +96,7 @@ func (b *benchmark) measureCreationOnHosts(ctx context.Context, network *testhos
 		return nil, err
 	}
 	checked := time.Since(start)
-	times, err := b.measureCreation(ctx, start, b.completedHostPhases, "--provider", "hosts", "--endpoint", network.VirtualIP(), "--addons=none")
+	times, err := b.measureCreation(ctx, start, b.completedHostPhases, "--provider", "hosts", "--endpoint", network.VirtualIP())
 	if err != nil {
 		// The deletion needs the hosts.
 		return nil, errors.Join(err, b.deleteCluster(context.WithoutCancel(ctx)))
@@ -116,7 +115,7 @@ func (b *benchmark) completedHostPhases(ctx context.Context, management client.C
 	if err := errors.Join(management.List(ctx, hostMachines), management.List(ctx, machines)); err != nil {
 		return nil, fmt.Errorf("read the cluster's objects: %w", err)
 	}
-	counts, initialized := map[string]int{}, false
+	counts, installed, initialized := map[string]int{}, false, false
 	count := func(phase string, reached bool) {
 		if reached {
 			counts[phase]++
@@ -128,15 +127,14 @@ func (b *benchmark) completedHostPhases(ctx context.Context, management client.C
 			continue
 		}
 		joined := bootstrap.Reason == infrav1.CompletedReason
-		installed := joined || bootstrap.Reason == "Bootstrapping" || bootstrap.Reason == clusterv1.WaitingForBootstrapDataReason
-		count(phaseInstalled, installed)
+		installed = installed || joined || bootstrap.Reason == "Bootstrapping"
 		count(phaseJoined, joined)
 		initialized = initialized || joined
 	}
 	for _, machine := range machines.Items {
 		count(phaseReady, meta.IsStatusConditionTrue(machine.Status.Conditions, clusterv1.NodeReadyCondition))
 	}
-	completed := map[string]bool{phaseInitialized: initialized}
+	completed := map[string]bool{phaseInstalled: installed, phaseInitialized: initialized}
 	for phase, machines := range counts {
 		completed[phase] = machines == b.workers+1
 	}

@@ -37,7 +37,7 @@ type moveResults struct {
 }
 
 // measureMove moves a fleet of clusters in memory to a second management cluster.
-func (b *benchmark) measureMove(ctx context.Context, _ string) (tables string, err error) {
+func (b *benchmark) measureMove(ctx context.Context) (tables string, err error) {
 	if err := b.scaleFleet(ctx, b.clusters); err != nil {
 		return "", err
 	}
@@ -232,6 +232,7 @@ func (b *benchmark) moveTables(r moveResults, machines int) string {
 	text.line("| CPU time of the target | %s |", sumByProcess(r.target.CPU, seconds, "s"))
 	source, target := sum(r.source.Writes)/float64(b.clusters), sum(r.target.Writes)/float64(b.clusters)
 	text.line("| write requests per cluster: both, source, target | %.1f, %.1f, %.1f |", source+target, source, target)
+	text.line("| read requests per cluster: source, target | %.1f, %.1f |", sum(r.source.Reads)/float64(b.clusters), sum(r.target.Reads)/float64(b.clusters))
 	text.line("| clusters paused at a time | %d |", r.paused)
 	text.line("\n| Write requests per cluster | Source | Target |")
 	text.line("|---|---:|---:|")

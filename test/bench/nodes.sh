@@ -3,9 +3,6 @@
 # Functions that baseline.sh, baseline-upgrade.sh and test/e2e/kubeadm.sh share: nodes in containers, on a network without a route
 # out of the host, and kubeadm in them. Source it with $name set. All resources have that name as prefix or label, and are removed
 # at the end and after an interruption.
-token=abcdef.0123456789abcdef
-ignore=Swap,SystemVerification,FileContent--proc-sys-net-bridge-bridge-nf-call-iptables
-eviction='nodefs.available<0%,nodefs.inodesFree<0%,imagefs.available<0%'
 work=$(mktemp -d)
 
 # Containers that were starting at the interruption may appear late, so clean_up tries several times.
@@ -53,49 +50,9 @@ start_node() {
 
 address() { docker inspect -f "{{(index .NetworkSettings.Networks \"$name\").IPAddress}}" "$1"; }
 
-start_clock() { start=$(date +%s.%N); }
-
-# report PHASE prints a phase with the seconds since start_clock.
-report() { echo "$1 $(echo "$(date +%s.%N) $start" | awk '{ printf "%.2f", $1 - $2 }')"; }
+on() { docker exec -i "$1" sh -ec "$2"; }
 
 # kubeadm NODE ARGUMENTS... runs kubeadm, and prints its output only if it fails.
 kubeadm() {
 	docker exec "$1" kubeadm "${@:2}" >"$work/$1" 2>&1 || { tail -n 20 "$work/$1" >&2; return 1; }
-}
-
-# init_node NODE ENDPOINT VERSION initializes the control plane, and sets $hash for join_node.
-init_node() {
-	docker exec -i "$1" tee /kind/kubeadm.yaml >/dev/null <<-END
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: ClusterConfiguration
-	kubernetesVersion: $3
-	controlPlaneEndpoint: $2:6443
-	networking: {podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/16}
-	apiServer: {certSANs: [localhost, 127.0.0.1]}
-	---
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: InitConfiguration
-	bootstrapTokens: [{token: $token}]
-	nodeRegistration:
-	  kubeletExtraArgs: [{name: eviction-hard, value: "$eviction"}]
-	---
-	apiVersion: kubeproxy.config.k8s.io/v1alpha1
-	kind: KubeProxyConfiguration
-	conntrack: {maxPerCore: 0}
-	END
-	kubeadm "$1" init --config=/kind/kubeadm.yaml --ignore-preflight-errors=$ignore
-	hash=$(grep -o 'sha256:[0-9a-f]*' "$work/$1" | head -n 1)
-}
-
-# join_node NODE ENDPOINT [CONFIGURATION] joins a node, with an additional line of JoinConfiguration.
-join_node() {
-	docker exec -i "$1" tee /kind/kubeadm.yaml >/dev/null <<-END
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: JoinConfiguration
-	discovery: {bootstrapToken: {apiServerEndpoint: "$2:6443", token: $token, caCertHashes: ["$hash"]}}
-	nodeRegistration:
-	  kubeletExtraArgs: [{name: eviction-hard, value: "$eviction"}]
-	${3:-}
-	END
-	kubeadm "$1" join --config=/kind/kubeadm.yaml --ignore-preflight-errors=$ignore
 }

@@ -30,8 +30,8 @@ const (
 	phaseReady          = "ready"
 )
 
-// phaseReturned is the end of slipway create cluster --wait.
-const phaseReturned = "returned"
+// phaseComplete is the end of slipway create cluster --wait.
+const phaseComplete = "complete"
 
 var quickstartPhases = []phase{
 	{phaseInfrastructure, "the load balancer has its address"},
@@ -39,29 +39,21 @@ var quickstartPhases = []phase{
 	{phaseInitialized, "`kubeadm init` is done"},
 	{phaseNetwork, "pod network is applied"},
 	{phaseJoined, "`kubeadm join` is done on all workers"},
-	{phaseReady, "**all nodes are Ready**"},
+	{phaseReady, "all nodes are Ready"},
+	{phaseComplete, "**CoreDNS and the default add-ons run**"},
 }
 
 // measureQuickstart creates and deletes clusters with and without Slipway, alternating.
-func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest string) (string, error) {
-	var slipway, plain, baseline []phaseTimes
-	for i := range b.runs {
-		times, err := runBaseline(ctx, func(string) error { return nil }, "test/bench/baseline.sh", containers.NodeImage(b.version), fmt.Sprint(b.workers), networkManifest)
+func (b *benchmark) measureQuickstart(ctx context.Context) (string, error) {
+	tables, err := b.creationsInTurns(ctx, quickstartPhases, func() (phaseTimes, error) {
+		setup, err := b.writeSetup(ctx, b.version)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		logf("baseline %d: %s", i+1, times)
-		baseline = append(baseline, times)
-		if times, err = b.measureCreation(ctx, time.Now(), b.completedPhases); err != nil {
-			return "", err
-		}
-		logf("slipway %d: %s", i+1, times)
-		slipway = append(slipway, times)
-		if times, err = b.measureCreation(ctx, time.Now(), b.completedPhases, "--addons=none"); err != nil {
-			return "", err
-		}
-		logf("without add-ons %d: %s", i+1, times)
-		plain = append(plain, times)
+		return runBaseline(ctx, func(string) error { return nil }, "test/bench/baseline.sh", containers.NodeImage(b.version), fmt.Sprint(b.workers), setup)
+	}, func() (phaseTimes, error) { return b.measureCreation(ctx, time.Now(), b.completedPhases) })
+	if err != nil {
+		return "", err
 	}
 	state, err := standalone.Status(ctx, b.home)
 	if err != nil {
@@ -71,7 +63,7 @@ func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest strin
 	if err != nil {
 		return "", err
 	}
-	return b.quickstartTables(slipway, plain, baseline, state, images), nil
+	return b.quickstartTables(tables, state, images), nil
 }
 
 // phaseReader returns the completed phases from the objects of the management cluster.
@@ -98,7 +90,7 @@ func (b *benchmark) measureCreation(ctx context.Context, start time.Time, comple
 			if err != nil {
 				return nil, err
 			}
-			done, times[phaseReturned] = true, time.Since(start)
+			done, times[phaseComplete] = true, time.Since(start)
 		case <-time.After(100 * time.Millisecond):
 		}
 		elapsed := time.Since(start)
@@ -155,18 +147,15 @@ func (b *benchmark) completedPhases(ctx context.Context, management client.Clien
 	return trueKeys(completed), nil
 }
 
-func (b *benchmark) quickstartTables(slipway, plain, baseline []phaseTimes, finalState standalone.State, images []image) string {
+func (b *benchmark) quickstartTables(creations string, finalState standalone.State, images []image) string {
 	var text tableWriter
-	text.line("%s", b.introduction("bench-quickstart", fmt.Sprintf("%s, 1 control plane and %d workers, without optional add-ons", b.version, b.workers)))
-	text.compare("Seconds since the start until", quickstartPhases, "all nodes were Ready", 0.8, plain, baseline)
-	text.line("With the default add-ons, nodes take %.2f times as long (%s). `--wait` returns after %s s with them, and %s s without.\n",
-		median(slipway, phaseReady).Seconds()/median(plain, phaseReady).Seconds(), listTimes(slipway, phaseReady),
-		formatSeconds(median(slipway, phaseReturned)), formatSeconds(median(plain, phaseReturned)))
+	text.line("%s", b.introduction("bench-quickstart", fmt.Sprintf("%s, 1 control plane and %d workers", b.version, b.workers)))
+	text.WriteString(creations)
 	text.line("| Management cluster | |")
 	text.line("|---|---:|")
 	text.line("| `slipway up` with an empty data directory, until ready | %.1f s |", b.startTime.Seconds())
 	text.line("| resident memory when ready, without clusters | %s |", residentMemory(b.emptyState))
-	text.line("| resident memory after %d clusters were created and deleted | %s |", b.runs, residentMemory(finalState))
+	text.line("| resident memory after the last cluster was deleted | %s |", residentMemory(finalState))
 	text.line("\n| Image | Size, unpacked |")
 	text.line("|---|---:|")
 	for _, image := range images {

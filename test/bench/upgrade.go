@@ -85,13 +85,13 @@ func (r stageResults) log(subject, stage string) {
 }
 
 // measureUpgrade scales, upgrades and repairs clusters with Slipway, and scales and upgrades others without it, alternating.
-func (b *benchmark) measureUpgrade(ctx context.Context, networkManifest string) (string, error) {
+func (b *benchmark) measureUpgrade(ctx context.Context) (string, error) {
 	if b.onlyInPlace {
 		return b.measureInPlace(ctx)
 	}
 	var slipway, baseline []stageResults
 	for run := range b.runs {
-		results, err := b.measureUpgradeBaseline(ctx, networkManifest)
+		results, err := b.measureUpgradeBaseline(ctx)
 		if err != nil {
 			return "", err
 		}
@@ -108,8 +108,12 @@ func (b *benchmark) measureUpgrade(ctx context.Context, networkManifest string) 
 	return b.upgradeTables(slipway, baseline), nil
 }
 
-func (b *benchmark) measureUpgradeBaseline(ctx context.Context, networkManifest string) (stageResults, error) {
+func (b *benchmark) measureUpgradeBaseline(ctx context.Context) (stageResults, error) {
 	results := newStageResults()
+	setup, err := b.writeSetup(ctx, b.fromVersion, "--addons=none")
+	if err != nil {
+		return results, err
+	}
 	kubeconfig := filepath.Join(b.home, "baseline.kubeconfig")
 	var probes apiProbes
 	defer func() { probes.stop() }()
@@ -129,7 +133,7 @@ func (b *benchmark) measureUpgradeBaseline(ctx context.Context, networkManifest 
 		return err
 	}
 	times, err := runBaseline(ctx, onPhase, "test/bench/baseline-upgrade.sh", containers.NodeImage(b.fromVersion), containers.NodeImage(b.version),
-		containers.DefaultLoadBalancerImage, networkManifest, kubeconfig)
+		containers.DefaultLoadBalancerImage, setup, kubeconfig)
 	if err != nil {
 		return results, err
 	}

@@ -16,7 +16,24 @@ node=$name-node
 create_network
 detect_privileges "$image"
 start_node "$node" "$image" --volume /var/run/docker.sock:/docker.sock
-init_node "$node" "$(address "$node")" "${image##*:}"
+docker exec -i "$node" tee /kind/kubeadm.yaml >/dev/null <<END
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: ${image##*:}
+controlPlaneEndpoint: $(address "$node"):6443
+networking: {podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/16}
+apiServer: {certSANs: [localhost, 127.0.0.1]}
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+nodeRegistration:
+  kubeletExtraArgs: [{name: eviction-hard, value: "nodefs.available<0%,nodefs.inodesFree<0%,imagefs.available<0%"}]
+---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+conntrack: {maxPerCore: 0}
+END
+kubeadm "$node" init --config=/kind/kubeadm.yaml --ignore-preflight-errors=Swap,SystemVerification,FileContent--proc-sys-net-bridge-bridge-nf-call-iptables
 kubectl() { docker exec -i "$node" kubectl --kubeconfig=/etc/kubernetes/admin.conf "$@"; }
 kubectl apply -f - <"$manifest" >/dev/null
 kubectl taint node "$node" node-role.kubernetes.io/control-plane- >/dev/null
