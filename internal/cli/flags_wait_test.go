@@ -13,7 +13,7 @@ import (
 
 func TestLimitsOfAllCommands(t *testing.T) {
 	acceptsZero := []string{
-		"check cluster", "image load", "image unload", "plan", "provider install", "provider upgrade", "registries set", "registries unset", "rollout status",
+		"check cluster", "image load", "image forget", "plan", "provider install", "provider upgrade", "registries set", "registries unset", "rollout status",
 	}
 	forEachCommand(Commands(Wiring{}), func(command *cobra.Command) {
 		path := strings.Join(pathOf(command), " ")
