@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
-	"github.com/slipway-project/slipway/internal/operations/clusters/creation/submit"
 	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
+	"github.com/slipway-project/slipway/internal/operations/clusters/submit"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machine"
 	"github.com/slipway-project/slipway/internal/controllers/machinehealthcheck"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )

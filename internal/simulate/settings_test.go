@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/clustersettings"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 

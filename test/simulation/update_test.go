@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 // Invariants also hold if nothing is updated, or only with the help of the user. So each scenario names a line of its log, and its remedy.

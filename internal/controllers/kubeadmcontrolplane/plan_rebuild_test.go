@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
 )
 
 func beforeRollout(t *testing.T) (s Snapshot) {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	manifests "github.com/slipway-project/slipway/deploy/addons"
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 func TestWorkersGetOnlyTheirStrategyAhead(t *testing.T) {

@@ -5,7 +5,7 @@ package remedy
 import (
 	"testing"
 
-	"github.com/slipway-project/slipway/internal/model/machines/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 func TestEffects(t *testing.T) {
