@@ -292,7 +292,7 @@ spec:
                       maxHistory:
                         default: 10
                         description: maxHistory is the number of revisions that Helm
-                          keeps; 0 keeps all.
+                          keeps; 0 means 10.
                         format: int32
                         type: integer
                       recreate:

@@ -106,7 +106,7 @@ type HelmUpgradeOptions struct {
 	// +optional
 	Recreate bool `json:"recreate,omitempty"`
 
-	// maxHistory is the number of revisions that Helm keeps; 0 keeps all.
+	// maxHistory is the number of revisions that Helm keeps; 0 means 10.
 	// +optional
 	// +kubebuilder:default=10
 	MaxHistory *int32 `json:"maxHistory,omitempty"`
