@@ -87,7 +87,8 @@ func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags
 		return nil
 	}
 	names := append([]string{containers.DefaultLoadBalancerImage}, flags.nodeImages...)
-	missing, err := imageCheck{names: names, from: flags.from, local: m.isLocal(), dryRun: flags.dryRun}.findBuilds(ctx, m.containerEngine(flags.target), t.printNote)
+	missing, err := imageCheck{names: names, from: flags.from, local: m.isLocal(), dryRun: flags.dryRun}.findBuilds(ctx, m.containerEngine(flags.target),
+		t.printNote)
 	if err != nil || len(missing) == 0 || flags.dryRun {
 		return err
 	}

@@ -176,7 +176,8 @@ func (t *tool) warnOfQuarantine(ctx context.Context, m *managementCluster, clust
 }
 
 // waitForDeletion prints each deleted object until the Cluster is gone.
-func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, probe *livenessProbe, cluster *clusterv1.Cluster, wait time.Duration, p *progress) error {
+func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, probe *livenessProbe, cluster *clusterv1.Cluster, wait time.Duration,
+	p *progress) error {
 	began, key := t.now(), w.key
 	p.start("Deleting Cluster " + key.String())
 	last, err := w.read(ctx)
@@ -215,5 +216,6 @@ func deletionTimeoutError(ctx context.Context, key client.ObjectKey, wait time.D
 	if list := deletion.Problems(last); len(list) > 0 {
 		cause = ": " + diagnosis.ProblemDetails(list[0])
 	}
-	return withHint(fmt.Errorf("Cluster %s still exists after %s, with %s left%s", key, wait, phrase.Plural(len(left), "object"), cause), "The deletion continues; for details, run: %s", see)
+	return withHint(fmt.Errorf("Cluster %s still exists after %s, with %s left%s", key, wait, phrase.Plural(len(left), "object"), cause),
+		"The deletion continues; for details, run: %s", see)
 }

@@ -71,7 +71,8 @@ higher number to add clusters; it does not change existing ones. --delete delete
 
 func (f fleetFlags) validateName() error {
 	if problems := validation.IsDNS1123Label(f.name); len(problems) > 0 || len(f.name) > 40 {
-		return operations.UsageErrorf("--name: %q is not a valid name for a fleet: use at most 40 lower-case letters, digits and '-', and start and end with a letter or digit", f.name)
+		return operations.UsageErrorf("--name: %q is not a valid name for a fleet: use at most 40 lower-case letters, digits and '-', and start and end with "+
+			"a letter or digit", f.name)
 	}
 	return nil
 }

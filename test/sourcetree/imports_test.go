@@ -175,7 +175,8 @@ func decidingFiles(t *testing.T) []string {
 // TestPlansUseFirstCreationTime keeps ages the same after a move, which creates all objects again.
 func TestPlansUseFirstCreationTime(t *testing.T) {
 	// The time to report a condition starts again for a copy. Extensions get the stored metadata, which they may write back.
-	allowed := []string{"internal/model/objects/lifecycle/origin.go", "internal/model/objects/conditions/conditions.go", "internal/model/topology/hooks/objects.go"}
+	allowed := []string{"internal/model/objects/lifecycle/origin.go", "internal/model/objects/conditions/conditions.go",
+		"internal/model/topology/hooks/objects.go"}
 	for _, path := range decidingFiles(t) {
 		if strings.Contains(read(t, path), "CreationTimestamp") && !slices.Contains(allowed, path) {
 			t.Errorf("%s reads CreationTimestamp; use lifecycle.Created", path)

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// ImageConfig says how the containers of an image run.
+// ImageConfig has the settings of the containers of an image.
 type ImageConfig = v1.Config
 
 // writeArchive writes an image in the format of "docker save". The same input gives the same ID.

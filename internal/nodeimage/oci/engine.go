@@ -80,7 +80,8 @@ func Connect(ctx context.Context, host string) (*client.Client, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	next := "install your distribution's package of Docker Engine, start it (systemctl start docker, or run dockerd as root), make sure that this user can access its socket, or set DOCKER_HOST to a Docker or Podman socket"
+	next := "install your distribution's package of Docker Engine, start it (systemctl start docker, or run dockerd as root), make sure that this user can " +
+		"access its socket, or set DOCKER_HOST to a Docker or Podman socket"
 	if given {
 		next = "start the engine at that address, make sure that this user can access it, or correct or unset DOCKER_HOST"
 	}

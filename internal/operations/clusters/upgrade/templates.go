@@ -43,7 +43,8 @@ func (r Request) chooseTemplate(e *Edit, cluster *clusterv1.Cluster, named, flag
 		return "", err
 	}
 	if old == nil {
-		return "", fmt.Errorf("%s refers to %s %s, which does not exist; correct the reference, or choose a template with %s", e.ObjectName(), kind.Kind, e.OldTemplate, flag)
+		return "", fmt.Errorf("%s refers to %s %s, which does not exist; correct the reference, or choose a template with %s", e.ObjectName(), kind.Kind,
+			e.OldTemplate, flag)
 	}
 	path, image := nodeimages.Path(old), ""
 	if path != nil {
@@ -57,7 +58,8 @@ func (r Request) chooseTemplate(e *Edit, cluster *clusterv1.Cluster, named, flag
 	case path == nil && r.Image != "":
 		return "", operations.UsageErrorf("--image: slipway cannot set the image of a %s; create a template yourself, and choose it with %s", kind.Kind, flag)
 	case path == nil:
-		return fmt.Sprintf("%s keeps %s %s, because slipway cannot set the image of this kind; only the version changes. If the template has an image for a version, create another template and choose it with %s.",
+		return fmt.Sprintf("%s keeps %s %s, because slipway cannot set the image of this kind; only the version changes. If the template has an image for a "+
+			"version, create another template and choose it with %s.",
 			e.ObjectName(), kind.Kind, e.OldTemplate, flag), nil
 	case image == "" && r.Image == "":
 		e.Image = NodeImageOf(old, r.Version)
@@ -87,7 +89,8 @@ func (r Request) copyTemplate(e *Edit, cluster *clusterv1.Cluster, old *unstruct
 	if newImage == "" {
 		var err error
 		if newImage, err = nodeimages.Retag(image, e.From, r.Version); err != nil {
-			return fmt.Errorf("%s %s: customImage %q: %w; choose the image for %s with --image, or a template with %s", old.GetKind(), old.GetName(), image, err, r.Version, flag)
+			return fmt.Errorf("%s %s: customImage %q: %w; choose the image for %s with --image, or a template with %s", old.GetKind(), old.GetName(), image,
+				err, r.Version, flag)
 		}
 	}
 	e.Image = newImage

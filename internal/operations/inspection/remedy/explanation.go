@@ -153,7 +153,8 @@ func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 	e.stateConnectionOnce(cause)
 	e.ordinaryUntil = diagnosis.OrdinaryUntil(a.Tree, cause)
 	if paused := diagnosis.RolloutPaused(start); paused != nil && chain.Problems[0].Condition.Type != paused.Type {
-		e.Notes = append(e.Notes, fmt.Sprintf("%s is also paused (spec.paused) and does not replace machines; resume it with: slipway rollout resume machinedeployment/%s%s",
+		e.Notes = append(e.Notes, fmt.Sprintf("%s is also paused (spec.paused) and does not replace machines; resume it with: slipway rollout resume "+
+			"machinedeployment/%s%s",
 			start, shell.Quote(start.GetName()), operations.NamespaceFlag(start.GetNamespace())))
 	}
 	return e
