@@ -145,8 +145,7 @@ func watchedControlPlaneFields(object client.Object) string {
 	status, _ := content.Object["status"].(map[string]any)
 	status = maps.Clone(status)
 	delete(status, "conditions")
-	return fmt.Sprint(watchedMetadataFields(object), object.GetFinalizers(), status,
-		topology.WaitsForVolumes(&contract.Object{Unstructured: content, Contract: contract.V1Beta2}))
+	return fmt.Sprint(watchedMetadataFields(object), status, topology.WaitsForVolumes(&contract.Object{Unstructured: content, Contract: contract.V1Beta2}))
 }
 
 func labeledCluster(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {

@@ -285,7 +285,6 @@ func objectOf(object *contract.Object) plan.Object {
 
 // apply creates or updates an object.
 func (c *changes) apply(existing plan.Object, wanted *unstructured.Unstructured) {
-	complete(existing, wanted)
 	action := plan.Apply{Object: wanted, Secrets: c.secrets, Reason: fmt.Sprintf("ClusterClass %s describes it", c.Class.Name)}
 	if existing == nil {
 		action.MayCreate = true
