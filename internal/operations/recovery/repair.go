@@ -34,9 +34,12 @@ func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, 
 	}
 	var last healing.Record
 	// The machine may be one of the management cluster, so no outage ends the wait.
-	err := operations.Wait{Limit: r.Timeout, Interval: time.Second, Outage: operations.Forever, Report: report, Late: func(progress string) error {
-		return fmt.Errorf("Machine %s is not repaired after %s, and the controllers continue: %s", key.Name, r.Timeout, progress)
-	}}.Until(ctx, func(ctx context.Context) (string, error) {
+	err := operations.Wait{
+		Limit: r.Timeout, Interval: time.Second, Outage: operations.Forever, Report: report, Advice: "the controllers continue the repair",
+		Late: func(progress string) error {
+			return fmt.Errorf("Machine %s is not repaired after %s, and the controllers continue: %s", key.Name, r.Timeout, progress)
+		},
+	}.Until(ctx, func(ctx context.Context) (string, error) {
 		machine := &clusterv1.Machine{}
 		if err := c.Get(ctx, key, machine); err != nil {
 			return "", err

@@ -58,7 +58,8 @@ func obstacle(cluster *clusterv1.Cluster) error {
 // AwaitSnapshot returns the snapshot for the latest request, which also serves the earlier requests that it has replaced.
 func AwaitSnapshot(ctx context.Context, reader client.Reader, key client.ObjectKey, limit time.Duration) (saved snapshots.Attempt, err error) {
 	late := fmt.Sprintf("the snapshot is not finished after %s, and stays requested; check that the controllers run, and see: slipway snapshot list", limit)
-	err = operations.Wait{Limit: limit, Interval: 300 * time.Millisecond, Late: errors.New}.Until(ctx, func(ctx context.Context) (string, error) {
+	wait := operations.Wait{Limit: limit, Interval: 300 * time.Millisecond, Late: errors.New, Advice: "the snapshot stays requested"}
+	err = wait.Until(ctx, func(ctx context.Context) (string, error) {
 		cluster := &clusterv1.Cluster{}
 		if err := reader.Get(ctx, key, cluster); err != nil {
 			return "", err
