@@ -124,7 +124,7 @@ func (p *sharingProcesses) startController(command string, arguments ...string) 
 	folder := p.TempDir()
 	kubeconfig := filepath.Join(folder, "kubeconfig")
 	if err := clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:       map[string]*clientcmdapi.Cluster{"c": {Server: p.server.URL(), CertificateAuthority: p.server.AdminConfig().CAFile}},
+		Clusters:       map[string]*clientcmdapi.Cluster{"c": {Server: p.server.AdminConfig().Host, CertificateAuthority: p.server.AdminConfig().CAFile}},
 		AuthInfos:      map[string]*clientcmdapi.AuthInfo{"c": {Token: token}},
 		Contexts:       map[string]*clientcmdapi.Context{"c": {Cluster: "c", AuthInfo: "c"}},
 		CurrentContext: "c",

@@ -47,9 +47,6 @@ var (
 	metrics string
 )
 
-// Images returns the images of all add-ons. Nodes never pull them. metrics also runs the Pod network's image.
-func Images() []string { return []string{StorageImage, LoadBalancerImage, MetricsImage, BusyboxImage} }
-
 // Manifest returns the objects of an add-on as a multi-document YAML, in the order in which to apply them. It is empty for unknown names.
 func Manifest(name string) string {
 	switch name {

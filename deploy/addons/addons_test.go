@@ -53,7 +53,8 @@ func TestManifests(t *testing.T) {
 func checkPod(t *testing.T, pod corev1.PodSpec) {
 	t.Helper()
 	c := pod.Containers[0]
-	if !slices.Contains(append(Images(), "slipway.dev/network:v0.2"), c.Image) || c.ImagePullPolicy != corev1.PullNever {
+	images := []string{StorageImage, LoadBalancerImage, MetricsImage, BusyboxImage, "slipway.dev/network:v0.2"}
+	if !slices.Contains(images, c.Image) || c.ImagePullPolicy != corev1.PullNever {
 		t.Errorf("%s needs a registry for %s", c.Name, c.Image)
 	}
 	if *pod.TerminationGracePeriodSeconds > 2 || slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil }) {

@@ -24,16 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
-// BuildHostBundle returns the bundle for hosts of a Kubernetes version and an architecture ("amd64", "arm64"), and builds it
-// if necessary. The build needs neither root nor a container engine.
-func BuildHostBundle(ctx context.Context, o buildenv.Options, architecture string) (bundles.Bundle, error) {
-	if _, err := HostBundle(architecture)(ctx, o); err != nil {
-		return bundles.Bundle{}, err
-	}
-	return bundles.Find(o.CacheDir, o.Version, architecture)
-}
-
-// HostBundle returns the build of BuildHostBundle, for BuildAll.
+// HostBundle returns the build of the bundle for hosts of an architecture ("amd64", "arm64"). It needs neither root nor a container engine.
 func HostBundle(architecture string) Build {
 	return func(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
 		b, err := newBundleBuild(ctx, o, architecture)

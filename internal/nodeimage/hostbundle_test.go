@@ -133,7 +133,10 @@ func TestHostBundle(t *testing.T) {
 	f := newBundleFixture(t)
 	for _, architecture := range []string{runtime.GOARCH, otherArchitecture} {
 		f.fill(t, architecture, architecture)
-		bundle, err := BuildHostBundle(t.Context(), f.options, architecture)
+		if _, err := HostBundle(architecture)(t.Context(), f.options); err != nil {
+			t.Fatal(err)
+		}
+		bundle, err := bundles.Find(f.options.CacheDir, f.options.Version, architecture)
 		buildtest.Succeed(t, err)
 		store := checkNodeArchive(t, bundle)
 		want := []string{"r.io/kube-proxy:" + f.release.Version, "r.io/coredns/coredns:" + f.release.CoreDNS}
@@ -163,7 +166,9 @@ func checkAddonImages(t *testing.T, f bundleFixture, bundle bundles.Bundle, stor
 	var err error
 	bundle.Addons, err = writeBundleFile(path+".zst", 0o644, compressed(t.Context(), contentOf(path)))
 	buildtest.Succeed(t, err)
-	want := append([]string{"slipway.dev/network:v0.1.0", "slipway.dev/network:v0.1"}, addons.Images()...)
+	want := []string{
+		"slipway.dev/network:v0.1.0", "slipway.dev/network:v0.1", addons.StorageImage, addons.LoadBalancerImage, addons.MetricsImage, addons.BusyboxImage,
+	}
 	if diff := cmp.Diff(want, checkAddonArchive(t, bundle, store)); diff != "" {
 		t.Error(diff)
 	}
@@ -312,7 +317,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 
 func TestHostBundleRefusals(t *testing.T) {
 	f := newBundleFixture(t)
-	_, err := BuildHostBundle(t.Context(), f.options, "x86_64")
+	_, err := HostBundle("x86_64")(t.Context(), f.options)
 	buildtest.ExpectError(t, err, `"x86_64"`, "amd64 or arm64")
 
 	// A node image has used Debian's runc.
@@ -321,6 +326,6 @@ func TestHostBundleRefusals(t *testing.T) {
 	buildtest.Succeed(t, err, parts.Install("", filepath.Join(f.options.CacheDir, "binaries", set.Name), set, "runc", parts.Record{Origin: parts.FromBase}))
 	buildtest.StartMirror(t, nil)
 	buildtest.NoGo(t)
-	_, err = BuildHostBundle(t.Context(), f.options, runtime.GOARCH)
+	_, err = HostBundle(runtime.GOARCH)(t.Context(), f.options)
 	buildtest.ExpectError(t, err, "obtain runc", releases.MirrorEnvironment)
 }

@@ -258,9 +258,6 @@ func (m *ManagementCluster) ID() string { return string(m.id) }
 // Disabled returns Options.Disabled or its recorded value.
 func (m *ManagementCluster) Disabled() []string { return m.settings.Disabled }
 
-// URL returns the address of the API server.
-func (m *ManagementCluster) URL() string { return m.url }
-
 // KubeconfigPath returns the path of the administrator's kubeconfig.
 func (m *ManagementCluster) KubeconfigPath() string { return m.home.KubeconfigPath() }
 

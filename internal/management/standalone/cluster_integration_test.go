@@ -183,12 +183,12 @@ func testDataIsKept(t *testing.T, again *ManagementCluster) {
 
 func assertAnonymousSeesHealthOnly(t *testing.T, m *ManagementCluster) {
 	t.Helper()
-	probe, err := newReadinessProbe(m.home, m.URL())
+	probe, err := newReadinessProbe(m.home, m.url)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]int{"/readyz": http.StatusOK, "/version": http.StatusUnauthorized, "/api/v1/secrets": http.StatusUnauthorized} {
-		response, err := probe.client.Get(m.URL() + path)
+		response, err := probe.client.Get(m.url + path)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +202,7 @@ func assertAnonymousSeesHealthOnly(t *testing.T, m *ManagementCluster) {
 // The API server loads policies once a second, and then starts to watch the kinds of their parameters.
 func assertHealthyWhilePolicyLoads(t *testing.T, m *ManagementCluster) {
 	t.Helper()
-	probe, err := newReadinessProbe(m.home, m.URL())
+	probe, err := newReadinessProbe(m.home, m.url)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -66,8 +66,8 @@ func TestLifecycle(t *testing.T) {
 func startAgain(t *testing.T, stopped *ManagementCluster, auditPolicy string) *ManagementCluster {
 	t.Helper()
 	m := startCluster(t, Options{Home: string(stopped.home), Objects: installedObjects(), AuditPolicy: auditPolicy})
-	if m.ID() != stopped.ID() || m.URL() != stopped.URL() {
-		t.Errorf("ID %s at %s, want %s at %s", m.ID(), m.URL(), stopped.ID(), stopped.URL())
+	if m.ID() != stopped.ID() || m.url != stopped.url {
+		t.Errorf("ID %s at %s, want %s at %s", m.ID(), m.url, stopped.ID(), stopped.url)
 	}
 	return m
 }

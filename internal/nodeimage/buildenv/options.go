@@ -16,7 +16,7 @@ type Progress func(phase string, done bool, detail string)
 // Options configure a build.
 type Options struct {
 	// Version is the Kubernetes version, for example "v1.37.1"; the leading v is optional. BuildNode,
-	// BuildHostBundle and Binaries use it.
+	// HostBundle and Binaries use it.
 	Version string
 	// SourceDir is the nodeimage folder of a checkout. Defaults to the result of FindSource.
 	SourceDir string

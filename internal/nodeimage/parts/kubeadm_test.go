@@ -20,8 +20,8 @@ func TestUnknownReleasesGetTheProgramsOfTheirKubeadm(t *testing.T) {
 	for version, etcd := range map[string]string{"v1.37.90": "v3.7.90", "v1.90.0": "v3.90.1"} {
 		kubernetes := kubernetesArchive("")
 		kubernetes["kubernetes/server/bin/kubeadm"] = "#!/bin/sh\necho registry.k8s.io/coredns/coredns:v1.90.2 registry.k8s.io/etcd:" + etcd[1:] + "-1"
-		files := map[releases.File]map[string]string{releases.Kubernetes(version, runtime.GOARCH): kubernetes}
-		files[releases.Etcd(etcd, runtime.GOARCH)] = archivedIn("etcd-"+etcd+"-linux-"+runtime.GOARCH+"/", "etcd", "etcdctl", "etcdutl")
+		files := map[releases.File]map[string]string{releases.Release(releases.KubernetesServer, version, runtime.GOARCH): kubernetes}
+		files[releases.Release(releases.EtcdServer, etcd, runtime.GOARCH)] = archivedIn("etcd-"+etcd+"-linux-"+runtime.GOARCH+"/", "etcd", "etcdctl", "etcdutl")
 		files[releases.Release(releases.CoreDNSServer, "v1.90.2", runtime.GOARCH)] = archivedIn("", "coredns")
 		mirror := buildtest.StartMirror(t, files)
 		var notice string
@@ -47,7 +47,7 @@ func TestUnknownReleasesGetTheProgramsOfTheirKubeadm(t *testing.T) {
 
 func TestEtcdIsNeverOlderThanKubeadmNames(t *testing.T) {
 	t.Setenv(buildenv.FromEnvironment, "")
-	buildtest.StartMirror(t, map[releases.File]map[string]string{releases.Etcd("v3.90.3", runtime.GOARCH): nil})
+	buildtest.StartMirror(t, map[releases.File]map[string]string{releases.Release(releases.EtcdServer, "v3.90.3", runtime.GOARCH): nil})
 	a := newTestAcquisition(t, buildenv.Options{CacheDir: t.TempDir()})
 	cached := Record{Version: "v3.90.3", Origin: fromRelease, Files: EtcdTools}
 	for named, want := range map[string]string{

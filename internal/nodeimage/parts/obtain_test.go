@@ -63,9 +63,9 @@ func kubernetesArchive(content string) map[string]string {
 func releasedSet(t *testing.T) (Set, *buildtest.Mirror) {
 	t.Helper()
 	r := catalog.Release{Version: "v1.36.3", Pinned: "v1.36.3", Etcd: "v3.6.2", Dir: filepath.Join(buildtest.Checkout(t, "v1.36.3"), "internal/nodeimage/v1.36")}
-	etcd := releases.Etcd("v3.6.99", runtime.GOARCH)
+	etcd := releases.Release(releases.EtcdServer, "v3.6.99", runtime.GOARCH)
 	m := buildtest.StartMirror(t, map[releases.File]map[string]string{
-		releases.Kubernetes(r.Version, runtime.GOARCH): kubernetesArchive("1 "),
+		releases.Release(releases.KubernetesServer, r.Version, runtime.GOARCH): kubernetesArchive("1 "),
 		etcd: archivedIn("etcd-v3.6.99-linux-"+runtime.GOARCH+"/", "etcd", "etcdctl", "etcdutl"),
 	})
 	return Set{Name: r.Version, Parts: []Part{etcdPart(r), kubernetesPart(r)}}, m
@@ -97,7 +97,7 @@ func TestReleasesWithoutGo(t *testing.T) {
 		}
 	}
 	record, err := a.Record(set, "etcd")
-	if err != nil || record.Version != "v3.6.99" || record.URL != releases.Etcd("v3.6.99", runtime.GOARCH).URL || !strings.HasPrefix(record.Checksum, "sha256:") {
+	if err != nil || record.Version != "v3.6.99" || record.URL != releases.Release(releases.EtcdServer, "v3.6.99", runtime.GOARCH).URL || !strings.HasPrefix(record.Checksum, "sha256:") {
 		t.Errorf("%+v, %v", record, err)
 	}
 	if _, built, err := BuiltBinaries(buildenv.Options{CacheDir: cache, Version: set.Name}); !built || err != nil {
@@ -148,7 +148,7 @@ func TestFallbackToCompiling(t *testing.T) {
 	p.Version, p.exact, p.project = "v1.0.0", true, releases.EtcdServer
 	p.archived = func(string, string) map[string]string { return map[string]string{"tiny": "tiny"} }
 	set := Set{Name: "set", Parts: []Part{p}}
-	mirror := buildtest.StartMirror(t, map[releases.File]map[string]string{releases.Etcd("v1.0.0", runtime.GOARCH): {"other": "x"}})
+	mirror := buildtest.StartMirror(t, map[releases.File]map[string]string{releases.Release(releases.EtcdServer, "v1.0.0", runtime.GOARCH): {"other": "x"}})
 
 	var notices []string
 	options := buildenv.Options{CacheDir: t.TempDir(), Notice: func(text string) { notices = append(notices, text) }}
@@ -338,7 +338,7 @@ func TestProgramsOfAnotherArchitecture(t *testing.T) {
 	r := catalog.Release{Version: "v1.36.3", Pinned: "v1.36.3", Dir: filepath.Join(buildtest.Checkout(t, "v1.36.3"), "internal/nodeimage/v1.36")}
 	set := Set{Name: r.Version, Parts: []Part{kubernetesPart(r)}}
 	buildtest.StartMirror(t, map[releases.File]map[string]string{
-		releases.Kubernetes(r.Version, "amd64"): kubernetesArchive("amd64 "), releases.Kubernetes(r.Version, "arm64"): kubernetesArchive("arm64 "),
+		releases.Release(releases.KubernetesServer, r.Version, "amd64"): kubernetesArchive("amd64 "), releases.Release(releases.KubernetesServer, r.Version, "arm64"): kubernetesArchive("arm64 "),
 	})
 	target, native, err := NewAcquisitions(buildenv.Options{CacheDir: t.TempDir()}, otherArchitecture)
 	buildtest.Succeed(t, err)

@@ -56,7 +56,7 @@ func serve(t *testing.T, faults mirrortest.Faults) served {
 	handler := mirrortest.Serve(mirror.Dir(), faults)
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	return served{file: releases.Kubernetes("v1.37.3", runtime.GOARCH), url: server.URL, mirror: mirror, handler: handler}
+	return served{file: releases.Release(releases.KubernetesServer, "v1.37.3", runtime.GOARCH), url: server.URL, mirror: mirror, handler: handler}
 }
 
 // client returns a client of the mirror that retries at once.

@@ -64,15 +64,6 @@ func Release(program Program, version, arch string) File {
 	return File{URL: url, Checksum: pins()[url]}
 }
 
-// Kubernetes returns the server archive. The programs are in kubernetes/server/bin/.
-func Kubernetes(version, arch string) File { return Release(KubernetesServer, version, arch) }
-
-// Etcd returns the archive with etcd-vVERSION-linux-ARCH/etcd.
-func Etcd(version, arch string) File { return Release(EtcdServer, version, arch) }
-
-// Runc returns the program runc.ARCH.
-func Runc(version, arch string) File { return Release(RuncRuntime, version, arch) }
-
 // PinnedVersions returns the versions of a program, such as "v3.6.14", that have a pinned checksum for
 // an architecture, newest first.
 func PinnedVersions(program Program, arch string) []string {

@@ -95,7 +95,7 @@ func FuzzParseMirror(f *testing.F) {
 			return
 		}
 		client := Client{Mirror: text}
-		official := Runc("v1.4.3", "amd64").URL
+		official := Release(RuncRuntime, "v1.4.3", "amd64").URL
 		from, err := client.location(official)
 		if err != nil || !strings.HasSuffix(from.String(), strings.TrimPrefix(official, "https:/")) || from.Host != mirror.Host {
 			t.Errorf("%q: got %v, %v", text, from, err)
@@ -117,7 +117,7 @@ func TestCheckSpace(t *testing.T) {
 func TestProxyVariables(t *testing.T) {
 	const variable = "SLIPWAY_TEST_PROXY"
 	if os.Getenv(variable) != "" {
-		request, err := http.NewRequest(http.MethodGet, Kubernetes("v1.37.3", "amd64").URL, nil)
+		request, err := http.NewRequest(http.MethodGet, Release(KubernetesServer, "v1.37.3", "amd64").URL, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -72,7 +72,7 @@ func TestStalledTransfers(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				server := &stallingServer{content: content, part: test.part}
 				client := releases.Client{Dir: dir, Transport: server}
-				f := releases.Runc("v1.5.3", "amd64")
+				f := releases.Release(releases.RuncRuntime, "v1.5.3", "amd64")
 				f.Checksum = fmt.Sprintf("sha256:%x", sha256.Sum256(content))
 				start := time.Now()
 				_, err := client.Fetch(t.Context(), f)

@@ -40,7 +40,7 @@ func (o *officialHosts) RoundTrip(request *http.Request) (*http.Response, error)
 // unpinned returns a file without a pin, and writes its official checksum file.
 func unpinned(t *testing.T, s served) releases.File {
 	t.Helper()
-	f := releases.Kubernetes("v1.37.99", runtime.GOARCH)
+	f := releases.Release(releases.KubernetesServer, "v1.37.99", runtime.GOARCH)
 	if f.Checksum != "" {
 		t.Fatal("v1.37.99 has a pin")
 	}
@@ -108,7 +108,7 @@ func TestOfficialHostsWithoutMirror(t *testing.T) {
 
 func TestUnpinnedProgramsNeedAChecksum(t *testing.T) {
 	client := releases.Client{Dir: t.TempDir(), Transport: &officialHosts{}}
-	_, err := client.Fetch(t.Context(), releases.Etcd("v3.7.99", "amd64"))
+	_, err := client.Fetch(t.Context(), releases.Release(releases.EtcdServer, "v3.7.99", "amd64"))
 	if err == nil || !strings.Contains(err.Error(), "no checksum is pinned") || !strings.Contains(err.Error(), "SLIPWAY_CHECKSUMS") {
 		t.Errorf("got %v", err)
 	}
@@ -116,7 +116,7 @@ func TestUnpinnedProgramsNeedAChecksum(t *testing.T) {
 
 func TestPublishedChecksums(t *testing.T) {
 	right, wrong := fmt.Sprintf("%x", sha256.Sum256([]byte("release"))), strings.Repeat("0", 64)
-	etcd, dns := releases.Etcd("v3.9.0", "amd64"), releases.Release(releases.CoreDNSServer, "v1.20.0", "amd64")
+	etcd, dns := releases.Release(releases.EtcdServer, "v3.9.0", "amd64"), releases.Release(releases.CoreDNSServer, "v1.20.0", "amd64")
 	const list, single = "/etcd/releases/download/v3.9.0/SHA256SUMS", "/v1.20.0/coredns_1.20.0_linux_amd64.tgz.sha256"
 	others := wrong + "  etcd-v3.9.0-darwin-amd64.zip\n" + wrong + "  etcd-v3.9.0-linux-arm64.tar.gz\n"
 	for _, test := range []struct {
@@ -147,7 +147,7 @@ func TestPublishedChecksums(t *testing.T) {
 }
 
 func TestChecksumPrecedence(t *testing.T) {
-	pinned := releases.Kubernetes("v1.37.3", "amd64")
+	pinned := releases.Release(releases.KubernetesServer, "v1.37.3", "amd64")
 	own, callers := "sha256:"+strings.Repeat("1", 64), "sha256:"+strings.Repeat("2", 64)
 	client := releases.Client{}
 	if got := client.Checksum(pinned); got != pinned.Checksum || got == "" {

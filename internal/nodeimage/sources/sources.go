@@ -8,7 +8,6 @@ package sources
 import (
 	"bytes"
 	_ "embed"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,14 +29,7 @@ func IsSource(path string) bool {
 		slices.Contains([]string{".go", ".mod", ".sum", ".txt"}, filepath.Ext(name))
 }
 
-// ReadFile reads a source file with the line endings of the repository. Git can be configured to change
-// them in a checkout.
-func ReadFile(path string) ([]byte, error) {
-	data, err := os.ReadFile(path)
-	return Normalize(data), err
-}
-
-// Normalize returns a text with the line endings of the repository.
+// Normalize returns a text with the line endings of the repository. Git can be configured to change them in a checkout.
 func Normalize(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) }
 
 // Files returns the files of an archive by path.

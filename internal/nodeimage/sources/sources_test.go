@@ -33,12 +33,12 @@ func pack(t *testing.T, dir string, others ...string) []byte {
 			if err != nil || !entry.Type().IsRegular() || !IsSource(path) {
 				return err
 			}
-			data, err := ReadFile(path)
+			data, err := os.ReadFile(path)
 			if err != nil {
 				return err
 			}
 			name, err := filepath.Rel(filepath.Dir(filepath.Dir(module)), path)
-			archive.Files = append(archive.Files, txtar.File{Name: filepath.ToSlash(name), Data: data})
+			archive.Files = append(archive.Files, txtar.File{Name: filepath.ToSlash(name), Data: Normalize(data)})
 			return err
 		})
 		if err != nil {
