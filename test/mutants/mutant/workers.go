@@ -18,7 +18,7 @@ var workerMutants = []Mutant{
 		New:         "return max(s.Replicas-s.MaxUnavailable-1, 0) }",
 	},
 	{
-		Name: "rollout-does-not-wait", Seed: 56, Invariant: "plans follow the plan rules",
+		Name: "rollout-does-not-wait", Seed: 81, Invariant: "plans follow the plan rules",
 		Step: "changes the template of the workers", Scenario: "slow MachineSets during rollouts",
 		Description: "a rollout continues before a MachineSet has observed its replicas",
 		File:        "internal/model/machines/rollout.go",

@@ -89,7 +89,9 @@ var scenarios = map[string]core.Scenario{
 		core.At(0, stopStep, 150*time.Second, 1), core.At(125, MaintainStep, time.Minute, 2),
 	}},
 	"reboots meet a budget and a long maintenance": {DrawSeed: 0x2d96f3b8a4071ce5, Start: Small, Steps: []core.Step{
-		core.At(0, budgetStep, 20*time.Second, 0), core.At(5, MaintainStep, 6*time.Minute, 2), core.At(240, RebootStep, 0, 0),
+		core.At(0, budgetStep, 20*time.Second, 0), core.At(5, MaintainStep, 6*time.Minute, 2),
+		core.At(6, MaintainStep, 10*time.Second, 1), // either worker may have all Pods
+		core.At(240, RebootStep, 0, 0),
 	}},
 	"a patch command fails": {DrawSeed: 0xb05a1c7e68d2f943, Start: Small, Steps: []core.Step{
 		core.At(0, patchFailsStep, 0, 0), core.At(5, patchStep, 0, 0),
