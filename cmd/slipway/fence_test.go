@@ -45,7 +45,8 @@ func (c interruptibleTransport) RoundTrip(request *http.Request) (*http.Response
 func (p *sharingProcesses) clientFor(account string, off *atomic.Bool) client.Client {
 	p.Helper()
 	token, _ := p.newToken(account)
-	config := &rest.Config{Host: p.server.AdminConfig().Host, BearerToken: token, QPS: -1, TLSClientConfig: rest.TLSClientConfig{CAFile: p.server.AdminConfig().CAFile}}
+	config := &rest.Config{Host: p.server.AdminConfig().Host, BearerToken: token, QPS: -1,
+		TLSClientConfig: rest.TLSClientConfig{CAFile: p.server.AdminConfig().CAFile}}
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return interruptibleTransport{next, off} })
 	config.Wrap(shards.Fence)
 	c, err := client.New(config, client.Options{Scheme: p.client.Scheme()})

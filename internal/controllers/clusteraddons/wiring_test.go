@@ -70,7 +70,8 @@ func (e testEnv) annotate(key, value string) {
 
 func (e testEnv) deliverImages() {
 	node := new(readyNode("a", ""))
-	names := strings.Join(append(manifests.Images(), network.PoliciesImage), `","`)
+	names := strings.Join(append([]string{manifests.StorageImage, manifests.LoadBalancerImage, manifests.MetricsImage, manifests.BusyboxImage},
+		network.PoliciesImage), `","`)
 	e.Must(e.Client.Status().Patch(e.Context(), node, merge(`{"status":{"nodeInfo":{"bootID":"2"},"images":[{"names":["%s"]}]}}`, names)))
 }
 

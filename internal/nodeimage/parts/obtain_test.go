@@ -97,7 +97,8 @@ func TestReleasesWithoutGo(t *testing.T) {
 		}
 	}
 	record, err := a.Record(set, "etcd")
-	if err != nil || record.Version != "v3.6.99" || record.URL != releases.Release(releases.EtcdServer, "v3.6.99", runtime.GOARCH).URL || !strings.HasPrefix(record.Checksum, "sha256:") {
+	if err != nil || record.Version != "v3.6.99" || record.URL != releases.Release(releases.EtcdServer, "v3.6.99",
+		runtime.GOARCH).URL || !strings.HasPrefix(record.Checksum, "sha256:") {
 		t.Errorf("%+v, %v", record, err)
 	}
 	if _, built, err := BuiltBinaries(buildenv.Options{CacheDir: cache, Version: set.Name}); !built || err != nil {
@@ -338,7 +339,8 @@ func TestProgramsOfAnotherArchitecture(t *testing.T) {
 	r := catalog.Release{Version: "v1.36.3", Pinned: "v1.36.3", Dir: filepath.Join(buildtest.Checkout(t, "v1.36.3"), "internal/nodeimage/v1.36")}
 	set := Set{Name: r.Version, Parts: []Part{kubernetesPart(r)}}
 	buildtest.StartMirror(t, map[releases.File]map[string]string{
-		releases.Release(releases.KubernetesServer, r.Version, "amd64"): kubernetesArchive("amd64 "), releases.Release(releases.KubernetesServer, r.Version, "arm64"): kubernetesArchive("arm64 "),
+		releases.Release(releases.KubernetesServer, r.Version, "amd64"): kubernetesArchive("amd64 "), releases.Release(releases.KubernetesServer, r.Version,
+			"arm64"): kubernetesArchive("arm64 "),
 	})
 	target, native, err := NewAcquisitions(buildenv.Options{CacheDir: t.TempDir()}, otherArchitecture)
 	buildtest.Succeed(t, err)

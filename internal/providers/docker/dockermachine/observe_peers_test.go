@@ -50,7 +50,7 @@ func TestFindPeer(t *testing.T) {
 		}
 		list = append(list, machine)
 	}
-	want := append(manifests.Images(), network.PoliciesImage)
+	want := append([]string{manifests.StorageImage, manifests.LoadBalancerImage, manifests.MetricsImage, manifests.BusyboxImage}, network.PoliciesImage)
 	peer := findPeer(list, []string{network.Image()}, func(key containers.Key) plan.Known[[]string] {
 		others := []string{network.Image(), "slipway.dev/network:v0.2.0", "slipway.dev/metallb@sha256:12", "example.org/app:v1"}
 		switch key.Name {
