@@ -12,8 +12,9 @@ import (
 var Kind = &core.Kind{
 	Name: "mixed", SeedsInCI: 20, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
 	Regressions: []uint64{
-		34, // the only control plane was deleted without an API, and no advice led to its data
-		39, // a snapshot went to programs that did not start
+		34,   // the only control plane was deleted without an API, and no advice led to its data
+		39,   // a snapshot went to programs that did not start
+		1003, // a worker died during its update, and no command of the advice replaced it
 	},
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -53,7 +54,13 @@ func (a Advisor) forStoppedMachine(machine *clusterv1.Machine) []Suggestion {
 	if owner := a.Tree.ControllerOf(clustertree.OfMachine(*machine)); owner != nil {
 		steps = append(steps, a.editSpec(*owner))
 	}
-	return append(steps, advice("or remove the cause and try again:"), retry)
+	steps = append(steps, advice("or remove the cause and try again:"), retry)
+	// No health check replaces a Machine that was not rolled back, and no update reaches a lost one.
+	if ready := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition); record.Step == inplace.Failed && ready != nil &&
+		ready.Reason == clusterv1.NodeReadyUnknownReason {
+		steps = append(steps, advice("its kubelet is silent; only if its host is lost, replace it:"), deleteMachine(machine.Namespace, machine.Name))
+	}
+	return steps
 }
 
 // reachedVersion returns a version from which the control plane cannot return to that of its Machine; empty if there is none.
