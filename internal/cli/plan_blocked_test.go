@@ -36,6 +36,7 @@ func testPlanExitCodes(c commandLine) {
 	invalid := c.file(strings.Replace(manifests, "  kubeadmConfigSpec:\n", "  kubeadmConfigSpec:\n    files: [{path: relative, content: a}]\n", 1))
 	c.expect("plan -f "+invalid, 0, "Blocked InvalidConfiguration", "not an absolute path")
 	c.expect("plan --fail-if-blocked -o json -f "+invalid, exitBlocked, `"outcome": "Blocked"`, "the plan is blocked at KubeadmConfig default/planned-")
+	manifests = strings.Replace(manifests, "    clusterConfiguration:\n", "    clusterConfiguration:\n      encryptionAlgorithm: ECDSA-P256\n", 1)
 	c.expect("plan --fail-if-blocked -f "+c.file(strings.ReplaceAll(manifests, operations.DefaultVersion, "v1.30.9")), 0,
 		"Available; without effect: KubeadmConfig of Machine planned-", "clusterConfiguration.encryptionAlgorithm")
 }

@@ -140,7 +140,7 @@ func TestRemediation(t *testing.T) {
 		env.Get("workers", check)
 		return env.remediationAllowed() == "True RemediationAllowed" && *check.Status.ExpectedMachines == 2 && *check.Status.CurrentHealthy == 2 && len(check.Status.Targets) == 2 && len(check.OwnerReferences) == 1
 	})
-	env.expectNoWrites()
+	env.expectSettled(2)
 
 	env.setNodeReady("a", corev1.ConditionUnknown)
 	eventually.True(env, "remediation is requested", func() bool {
@@ -148,7 +148,7 @@ func TestRemediation(t *testing.T) {
 	})
 	env.applyOwnerConditions("a", "RemediationDeferred", owner)
 	eventually.True(env, "the condition belongs to the owner", func() bool { return !env.hasManager("a", "slipway-machinehealthcheck-owner") })
-	env.expectNoWrites()
+	env.expectSettled(1)
 	if got := env.conditionOf("a", owner); got != "False RemediationDeferred" {
 		t.Errorf("the owner's condition was overwritten: %s", got)
 	}
@@ -161,10 +161,10 @@ func TestRemediation(t *testing.T) {
 	eventually.True(env, "the Machine is healthy and the owner's condition is overridden", func() bool {
 		return env.conditionOf("a", checked) == "True HealthCheckSucceeded" && env.conditionOf("a", owner) == "True HealthCheckSucceeded"
 	})
-	env.expectNoWrites()
+	env.expectSettled(2)
 	env.applyOwnerConditions("a", "")
 	eventually.True(env, "the condition is gone after the owner removed its own", func() bool { return env.conditionOf("a", owner) == "" })
-	env.expectNoWrites()
+	env.expectSettled(2)
 	env.testExternalRemediation(t)
 	env.testOutage(t)
 
@@ -228,7 +228,7 @@ func (env testEnv) testExternalRemediation(t *testing.T) {
 		env.Get("workers", check)
 		return check.Status.ObservedGeneration == check.Generation && env.remediationAllowed() == "True RemediationAllowed"
 	})
-	env.expectNoWrites()
+	env.expectSettled(2)
 }
 
 func (env testEnv) setTemplate(ref clusterv1.MachineHealthCheckRemediationTemplateReference) {
@@ -295,7 +295,13 @@ func (env testEnv) hasManager(machine, manager string) bool {
 	return false
 }
 
-func (env testEnv) expectNoWrites() {
+// expectSettled first waits for the count, which the engine delays.
+func (env testEnv) expectSettled(healthy int32) {
 	env.Helper()
+	eventually.True(env, "the status counts the healthy Machines", func() bool {
+		check := &clusterv1.MachineHealthCheck{}
+		env.Get("workers", check)
+		return *check.Status.CurrentHealthy == healthy
+	})
 	env.ExpectNoWrites("Machine", "MachineHealthCheck")
 }
