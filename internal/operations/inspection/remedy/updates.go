@@ -55,10 +55,11 @@ func (a Advisor) forStoppedMachine(machine *clusterv1.Machine) []Suggestion {
 		steps = append(steps, a.editSpec(*owner))
 	}
 	steps = append(steps, advice("or remove the cause and try again:"), retry)
-	// No health check replaces a Machine that was not rolled back, and no update reaches a lost one.
-	if ready := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition); record.Step == inplace.Failed && ready != nil &&
-		ready.Reason == clusterv1.NodeReadyUnknownReason {
-		steps = append(steps, advice("its kubelet is silent; only if its host is lost, replace it:"), deleteMachine(machine.Namespace, machine.Name))
+	// No health check replaces a Machine that was not rolled back, and no update reaches a lost one. A machine that answers
+	// reports its failure before the time is over.
+	ready := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition)
+	if record.Step == inplace.Failed && strings.Contains(record.Problem, " took more than ") && ready != nil && ready.Reason == clusterv1.NodeReadyUnknownReason {
+		steps = append(steps, advice("it is silent; only if its host is lost, replace it:"), deleteMachine(machine.Namespace, machine.Name))
 	}
 	return steps
 }
