@@ -16,8 +16,8 @@ type keptPart struct {
 	Offset, Size int64
 }
 
-// withKept passes the complete archive to read. It copies the files and verifies what it has copied, because they may have changed since the
-// controllers saw them.
+// withKept passes the complete archive to read. It verifies the copied bytes, because a file may have changed since the
+// controllers read its hash.
 func (h *Host) withKept(upload io.Reader, kept []keptPart, read func(io.Reader) error) (changed bool, err error) {
 	var pieces []io.Reader
 	var intact []func() bool
