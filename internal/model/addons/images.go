@@ -37,6 +37,9 @@ func MarkImages(kind schema.GroupVersionKind, infrastructure metav1.Object, vers
 	return plan.Act("Marking", "", plan.Apply{Object: intent, Aspect: "addons", Reason: "the node has the add-on images"})
 }
 
+// LoadImages is the decision to give a node images, from whichever source the provider's operation has.
+func LoadImages(load plan.Operate) plan.Decision { return plan.Act("LoadingImages", "", load) }
+
 // WhyDeliver returns the reason of an action that delivers images.
 func WhyDeliver(cluster, version string) string {
 	return fmt.Sprintf("Cluster %s has a control plane at %s, and its add-ons run on all nodes", cluster, version)

@@ -28,9 +28,9 @@ func (o Operator) syncImages(ctx context.Context, cluster *clusterv1.Cluster, n 
 	if err != nil {
 		return err
 	}
-	for name := range n.loaded {
+	for name := range n.loaded { // unpinning leaves the removal to the kubelet, which spares images in use
 		if !slices.ContainsFunc(listed.Items, func(image delivery.Image) bool { return image.Name == name && image.Architecture == n.architecture }) {
-			err = cmp.Or(err, run(ctx, n.Node, unpinScript, nil, io.Discard, name))
+			err = cmp.Or(err, run(ctx, n.Node, `ctr images label "$@"`, nil, io.Discard, name, pinnedLabel+"=", loadedLabel+"="))
 		}
 	}
 	peers := sync.OnceValue(func() []func() node { return o.findPeers(ctx, cluster, n) })

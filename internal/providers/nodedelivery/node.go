@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/imagestore"
+	"github.com/slipway-project/slipway/internal/system/ctr"
 )
 
 const (
@@ -28,25 +29,8 @@ const (
 	inspectTimeout = 40 * time.Second
 )
 
-// prologue adds the folders of ctr, which the PATH of sudo may lack.
-const prologue = `set -eu
-export PATH=/opt/slipway-host/bin:/usr/local/bin:$PATH LC_ALL=C CONTAINERD_NAMESPACE=k8s.io CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
-fail() { echo "$1" >&2; exit 1; }
-`
-
-// importScript has the arguments name, digest and needed megabytes. Without the lock, a delayed import could replace a later one.
-// It ends by itself after a lost connection, because the release of a Host waits for it.
-const importScript = `exec 7</run/containerd; flock -w 300 7 || fail "another import does not end"
-free=$(df -P -B 1000000 /var/lib/containerd 2>/dev/null | { read -r _ && read -r _ _ _ free _ && echo "$free"; }) || free=$3
-[ "$free" -ge "$3" ] || fail "/var/lib/containerd has $free MB free, and the image needs $3 MB; free some space"
-timeout 540 ctr images import --local - >/dev/null
-ctr images label "$1" ` + pinnedLabel + `=pinned "` + loadedLabel + `=$2"`
-
-// unpinScript leaves the removal to the kubelet, which spares images in use.
-const unpinScript = `ctr images label "$1" ` + pinnedLabel + `= ` + loadedLabel + `=`
-
 func run(ctx context.Context, on access.Node, script string, stdin io.Reader, stdout io.Writer, arguments ...string) error {
-	return on.Run(ctx, prologue+script, stdin, stdout, arguments...)
+	return on.Run(ctx, ctr.Prologue+script, stdin, stdout, arguments...)
 }
 
 // node is a machine whose containerd has answered.
@@ -107,7 +91,8 @@ func (n node) load(ctx context.Context, image delivery.Image, from imagestore.So
 		written <- imagestore.Write(writer, image, from)
 		_ = writer.Close() // always nil
 	}()
-	err := run(ctx, n.Node, importScript, reader, io.Discard, image.Name, image.Digest, fmt.Sprint(3*image.Size/1e6+1))
+	const script = `import_image "$3" --local; ctr images label "$1" ` + pinnedLabel + `=pinned "` + loadedLabel + `=$2"` // both under the lock
+	err := run(ctx, n.Node, script, reader, io.Discard, image.Name, image.Digest, fmt.Sprint(3*image.Size))
 	select {
 	case cause := <-written:
 		if cause != nil {

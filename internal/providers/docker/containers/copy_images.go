@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/ctr"
 )
 
 // cleanupScript deletes directories that interrupted copies left in a node more than an hour ago. Its errors do not
@@ -21,11 +23,10 @@ const cleanupScript = `find /var/tmp -maxdepth 1 -name '*.slipway-image' -mmin +
 // directory. Node images do not contain the compressed layers that containerd needs for an export, so the script
 // builds the image from its unpacked files, as one layer. It runs at low priority, because the control plane also
 // runs an etcd member.
-const exportScript = `set -Eeuo pipefail
+const exportScript = ctr.Prologue + `set -Eo pipefail
 renice -n 19 $$ >/dev/null
 folder=
 trap 'echo "this failed: $BASH_COMMAND" >&2; rm -rf "$folder"' ERR
-ctr() { command ctr --namespace=k8s.io "$@"; }
 ` + cleanupScript + `folder=$(mktemp -d -p /var/tmp --suffix=.slipway-image)
 mounted=$(mktemp -d -p /var/tmp)
 trap 'ctr images unmount --rm "$mounted" >/dev/null 2>&1 || true; rmdir "$mounted"' EXIT
@@ -37,11 +38,11 @@ ctr content get "$config" | jq -c --arg layer "sha256:$layer" '.rootfs.diff_ids 
 jq -n -c --arg name "$1" '[{Config: "config.json", RepoTags: [$name], Layers: ["layer.tar"]}]' >"$folder/manifest.json"
 echo "$folder"`
 
-// importScript loads and deletes the directory written by exportScript.
-const importScript = `set -euo pipefail
+// importScript loads and deletes the directory written by exportScript. containerd keeps the layer both packed and unpacked.
+const importScript = ctr.Prologue + `set -o pipefail
 renice -n 19 $$ >/dev/null
 trap 'rm -rf "$1"' EXIT
-` + cleanupScript + `tar -C "$1" -c manifest.json config.json layer.tar | ` + importCommand + ` >/dev/null`
+` + cleanupScript + `tar -C "$1" -c manifest.json config.json layer.tar | import_image $((2 * $(stat -c %s "$1/layer.tar"))) ` + importFlags
 
 // CopyImages copies images, given by full name, from one node's containerd into another's. Nodes share their host's
 // processors, so only one image is copied at a time. It returns *NotRunningError if one of the nodes does not run.
@@ -107,11 +108,14 @@ func (c *Client) copyDirectory(ctx context.Context, source, target, directory st
 	return nil
 }
 
-// runScript runs a script in a container and returns its output. The error of a failed script has its last lines.
 func (c *Client) runScript(ctx context.Context, id, script, argument string) (string, error) {
-	result, err := c.execContainer(ctx, id, []string{"/bin/bash", "-c", script, "slipway", argument}, nil)
-	if err == nil && result.ExitCode != 0 {
-		err = errors.New(lastLines(string(result.Stderr), 3))
+	return outputOf(c.execContainer(ctx, id, []string{"/bin/bash", "-c", script, "slipway", argument}, nil))
+}
+
+// outputOf makes an error of a failed command's last lines.
+func outputOf(result ExecResult, err error) (string, error) {
+	if result.ExitCode != 0 {
+		err = errors.Join(fmt.Errorf("exit code %d: %s", result.ExitCode, lastLines(string(result.Stderr), 3)), err)
 	}
 	return string(result.Stdout), err
 }

@@ -41,6 +41,7 @@ type Image struct {
 	Labels map[string]string
 
 	entrypoint, command []string
+	size                int64
 }
 
 // NodeImage returns the default node image for a Kubernetes version such as "v1.37.1".
@@ -77,7 +78,7 @@ func (c *Client) Image(ctx context.Context, name string) (Image, error) {
 	if err != nil {
 		return Image{}, fmt.Errorf("read image %s: %w", name, err)
 	}
-	image := Image{Exists: true, ID: result.ID}
+	image := Image{Exists: true, ID: result.ID, size: result.Size}
 	if result.Config != nil {
 		image.entrypoint, image.command, image.Labels = result.Config.Entrypoint, result.Config.Cmd, result.Config.Labels
 	}

@@ -4,12 +4,13 @@ package containers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/distribution/reference"
+
+	"github.com/slipway-project/slipway/internal/system/ctr"
 )
 
 // FullImageName returns the name of a loaded image in a node's containerd: "busybox" becomes
@@ -28,16 +29,11 @@ func FullImageName(name string) (string, error) {
 
 // NodeImages lists the full names of the images in a node's containerd, sorted.
 func (c *Client) NodeImages(ctx context.Context, machine Key) ([]string, error) {
-	result, err := c.execWithTimeout(ctx, c.timeouts.read, machine, []string{"ctr", "--namespace=k8s.io", "images", "list", "--quiet"})
+	names, err := outputOf(c.execWithTimeout(ctx, c.timeouts.read, machine, []string{"ctr", "--namespace=k8s.io", "images", "list", "--quiet"}))
 	if err != nil {
-		return nil, fmt.Errorf("list images: %w", err)
+		return nil, fmt.Errorf("list images in machine %s: %w", machine, err)
 	}
-	if result.ExitCode != 0 {
-		return nil, fmt.Errorf("list images in machine %s: %s", machine, lastLines(string(result.Stderr), 3))
-	}
-	names := strings.Fields(string(result.Stdout))
-	slices.Sort(names)
-	return names, nil
+	return slices.Sorted(strings.FieldsSeq(names)), nil
 }
 
 // LoadImages copies missing images from the engine's host into a node's containerd. Images that are not on the host
@@ -49,36 +45,35 @@ func (c *Client) LoadImages(ctx context.Context, machine Key, images []string) e
 	}
 	for _, image := range images {
 		full, err := FullImageName(image)
+		if err == nil && !slices.Contains(present, full) {
+			err = c.loadImage(ctx, machine, image)
+		}
 		if err != nil {
-			return fmt.Errorf("load images into machine %s: %w", machine, err)
-		}
-		if slices.Contains(present, full) {
-			continue
-		}
-		if _, err := c.EnsureImage(ctx, image); err != nil {
-			return fmt.Errorf("load images into machine %s: %w", machine, err)
-		}
-		if err := c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error { return c.loadImage(ctx, machine, image) }); err != nil {
-			return fmt.Errorf("load image %s into machine %s: %w", image, machine, withHint(err))
+			return fmt.Errorf("load image %s into machine %s: %w", image, machine, err)
 		}
 	}
 	return nil
 }
 
-const importCommand = "ctr --namespace=k8s.io images import --digests --snapshotter=overlayfs -"
+// importFlags lack --local, which the ctr of older node images does not know.
+const importFlags = "--digests --snapshotter=overlayfs"
 
-// loadImage streams one image from the engine into containerd without a copy on disk.
-func (c *Client) loadImage(ctx context.Context, machine Key, image string) error {
-	archive, err := c.api.ImageSave(ctx, []string{image})
+// loadImage streams one image from the engine into containerd without a copy on disk. Engines differ in what the size includes, so it counts once.
+func (c *Client) loadImage(ctx context.Context, machine Key, name string) error {
+	image, err := c.EnsureImage(ctx, name)
 	if err != nil {
-		return fmt.Errorf("save: %w", err)
+		return err
 	}
-	defer archive.Close()
-	result, err := c.Exec(ctx, machine, strings.Fields(importCommand), archive)
-	if err == nil && result.ExitCode != 0 {
-		return errors.New(lastLines(string(result.Stderr), 3))
-	}
-	return err
+	return withHint(c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error {
+		archive, err := c.api.ImageSave(ctx, []string{name})
+		if err != nil {
+			return fmt.Errorf("save: %w", err)
+		}
+		defer archive.Close()
+		const script = ctr.Prologue + `trap 'cat >/dev/null' EXIT; (import_image "$1" ` + importFlags + `)` // a reset for unread input would hide the message
+		_, err = outputOf(c.Exec(ctx, machine, []string{"/bin/sh", "-c", script, "sh", fmt.Sprint(image.size)}, archive))
+		return err
+	}))
 }
 
 // pauseScript gives the pause image of kind's node images the version that kubeadm uses. They contain only the version in

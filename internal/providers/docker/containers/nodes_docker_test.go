@@ -97,6 +97,8 @@ rmdir "$folder"`
 		}
 	}
 
+	checkLoadImages(t, c, to)
+
 	// Each error names the image, the machines, the failure and the next step, and leaves no partial copy.
 	const none = "registry.k8s.io/kube-proxy:v0.0.0"
 	err = c.CopyImages(t.Context(), from.Key, to.Key, []string{none})
@@ -121,6 +123,20 @@ rmdir "$folder"`
 	if err := c.CopyImages(t.Context(), from.Key, to.Key, []string{image}); !errors.As(err, &stopped) || stopped.State != StatePaused {
 		t.Errorf("from a paused machine: %v", err)
 	}
+}
+
+// checkLoadImages loads an image of the engine, first into a node that reports a full disk.
+func checkLoadImages(t *testing.T, c *Client, node Machine) {
+	images := []string{DefaultLoadBalancerImage}
+	runInNode(t, c, node, `printf '#!/bin/sh\necho; echo disk 9 9 1 1 /' >/usr/local/bin/df; chmod +x /usr/local/bin/df`)
+	if err := c.LoadImages(t.Context(), node.Key, images); err == nil || !strings.Contains(err.Error(), "free some space") {
+		t.Errorf("with a full disk: %v", err)
+	}
+	runInNode(t, c, node, "rm /usr/local/bin/df")
+	if err := c.LoadImages(t.Context(), node.Key, images); err != nil {
+		t.Fatal(err)
+	}
+	runInNode(t, c, node, "ctr -n k8s.io images list --quiet | grep "+DefaultLoadBalancerImage)
 }
 
 // kubeadmConfiguration is a minimal configuration for a control plane in a container, without a pod network.

@@ -89,10 +89,7 @@ func (c *Client) stage(ctx context.Context, spec StageSpec) error {
 		return fmt.Errorf("it has Kubernetes %.40q; set customImage to an image of %s", found, spec.Version)
 	}
 	argv := []string{"/bin/sh", "-c", stageScript, "sh", "/node" + spec.Folder, strconv.FormatBool(spec.Programs)}
-	result, err := c.execContainer(ctx, created.ID, append(argv, spec.Paths...), nil)
-	if err == nil && result.ExitCode != 0 {
-		return fmt.Errorf("exit code %d: %s", result.ExitCode, lastLines(string(result.Stderr), 1))
-	}
+	_, err = outputOf(c.execContainer(ctx, created.ID, append(argv, spec.Paths...), nil))
 	return err
 }
 

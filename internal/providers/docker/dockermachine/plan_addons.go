@@ -14,9 +14,7 @@ import (
 // isAddonImage reports whether an image belongs to an add-on that runs on all nodes, whatever their version.
 func isAddonImage(name string) bool {
 	repository, _, _ := strings.Cut(name, "@")
-	if at := strings.LastIndex(repository, ":"); at > strings.LastIndex(repository, "/") {
-		repository = repository[:at]
-	}
+	repository = strings.TrimSuffix(repository, ":"+addons.TagOf(name))
 	return strings.HasSuffix(repository, "/kube-proxy") || strings.HasSuffix(repository, "/coredns")
 }
 
@@ -36,17 +34,14 @@ const maxCopyAttempts = 2
 // copyAddonImages copies the images that add-ons of another version need on this node.
 func copyAddonImages(s state) (decided plan.Decision, needed bool) {
 	source := s.AddonSource
-	if source == nil {
-		return plan.Decision{}, false
-	}
-	if !s.bootstrapped && (!source.MissingImages.OK() || (s.LastFailure != nil && s.LastFailure.Count >= maxCopyAttempts)) {
+	if source == nil || !s.bootstrapped && (!source.MissingImages.OK() || (s.LastFailure != nil && s.LastFailure.Count >= maxCopyAttempts)) {
 		return plan.Decision{}, false
 	}
 	if !source.MissingImages.OK() {
 		return plan.Converge(provisionedReason).RecheckAt(s.Now.Add(engineRecheck)), true
 	}
 	if missing := source.MissingImages.Value; len(missing) > 0 {
-		return plan.Act("LoadingImages", "", operate(
+		return addons.LoadImages(operate(
 			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: source.Machine, To: s.key, Images: inCopyOrder(missing)},
 			addons.WhyDeliver(s.Cluster.Name, source.Version))), true
 	}

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -97,7 +98,7 @@ func startBootstrap(s state) plan.Decision {
 			s.Kinds.ClusterGVK().Kind, s.Cluster.Name)).RecheckAt(s.Now.Add(loadBalancerRecheck))
 	}
 	if peer := s.Peer; peer != nil && (s.LastFailure == nil || s.LastFailure.Count < maxCopyAttempts) {
-		return plan.Act("LoadingImages", "", operate(
+		return addons.LoadImages(operate(
 			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: peer.Machine, To: s.key, Images: peer.MissingImages.Value},
 			"the node's image does not contain the cluster's add-ons"))
 	}
@@ -126,7 +127,7 @@ func loadImages(s state, missing []string) plan.Decision {
 		reasons = append(reasons, "the controllers may run on this node")
 	}
 	load := operations.LoadImages{ManagementID: s.id, Ref: s.target, Machine: s.key, Images: missing}
-	return plan.Act("LoadingImages", "", operate(load, strings.Join(reasons, ", and ")))
+	return addons.LoadImages(operate(load, strings.Join(reasons, ", and ")))
 }
 
 // desiredImages returns the images that a node needs before its bootstrap.

@@ -30,7 +30,7 @@ func planImages(s Snapshot) (decided plan.Decision, needed bool) {
 		if decided, needed := upload(s, bundle.Addons); needed {
 			return decided, true
 		}
-		return plan.Act("LoadingImages", "", operations.Do(operations.ImportImages{On: on(s), Version: version, Archive: bundle.Addons.SHA256},
+		return addons.LoadImages(operations.Do(operations.ImportImages{On: on(s), Version: version, Archive: bundle.Addons.SHA256},
 			addons.WhyDeliver(s.Cluster.Name, version))), true
 	}
 	return plan.Decision{}, false
