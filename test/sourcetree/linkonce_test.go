@@ -20,9 +20,10 @@ func TestLinkOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := func(value string) os.FileInfo {
+	run := func(value string, flags ...string) os.FileInfo {
 		s.write("b/b.go", "package b\n//go:noinline\nfunc Value() int { return "+value+" }")
 		test := exec.Command("go", "test", "-vet=off", "-toolexec="+filepath.Join(s.folder, "hack/link-once"))
+		test.Args = append(test.Args, flags...)
 		test.Dir = s.folder
 		test.Env = append(test.Environ(), "GOWORK=off", "XDG_CACHE_HOME="+s.folder, "GOCACHE="+strings.TrimSpace(string(cache)),
 			"PATH="+s.folder+"/stubs:"+os.Getenv("PATH"))
@@ -40,5 +41,8 @@ func TestLinkOnce(t *testing.T) {
 	if first, second := run("1"), run("1"); !first.ModTime().Equal(second.ModTime()) {
 		t.Error("the same program was linked again")
 	}
+	// With a package as an argument, Go caches the result.
+	run("1", "-v", ".")
 	run("2")
+	run("2", "-v", ".")
 }
