@@ -122,7 +122,7 @@ compare-classes: checks build ## compare generated ClusterClasses with Cluster A
 
 e2e: images checks ## run the stories on containers, or any test or step (RUN=TestTalk/pool)
 	@hack/prerequisites tests
-	$(WITH_PROGRAMS) SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(if $(RUN),SLIPWAY_E2E_LONG=1)
+	$(WITH_PROGRAMS) SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(if $(RUN),SLIPWAY_TEST_LONG=1)
 	run='$(or $(RUN),.*)' && test=$${run%%/*}
 	$(LESS_GC) bin/checks test "-toolexec='$$PWD/hack/link-once'" -count=1 -timeout 4h -parallel 2 -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
 

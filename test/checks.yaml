@@ -24,6 +24,29 @@ cleanup: {name: clean, run: make clean}
 # A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e, and specs those of
 # test/upstream/specs. Another step lists its tests as "folder name", and fails unless they have run.
 shards:
+- name: stories
+  prepare: make images
+  steps:
+  - {name: survival, run: make e2e RUN=TestSurvival, tests: [test/e2e TestSurvival/killed_while_scaling]}
+  - {name: manifests, run: make e2e RUN=TestManifests, tests: [test/e2e TestManifests/errors_of_objects/template_deleted]}
+- name: data
+  prepare: make binaries
+  steps:
+  - name: earlier versions
+    run: SLIPWAY_TEST_LONG=1 make test-servers PACKAGES='-run TestData ./test/compat'
+    tests: [test/compat TestData/4cd976bc, test/compat TestData/9059567f, test/compat TestData/4f701502/directory]
+- name: servers
+  prepare: make images
+  steps:
+  - name: long cases
+    run: SLIPWAY_TEST_LONG=1 make test WITH=containers PACKAGES='./cmd/slipway ./test/integration ./internal/nodeimage/debianbase ./internal/management/standalone'
+    tests:
+    - cmd/slipway TestMove
+    - cmd/slipway TestInstallationWithoutHosts
+    - cmd/slipway TestRestoreNamesFlagsAndBundles
+    - test/integration TestHundredHostsJoinInParallel
+    - internal/nodeimage/debianbase TestInstallBaseInDocker
+    - internal/management/standalone TestDamagedDatabaseIsReportedAndUnchanged
 - name: upgrade
   prepare: make images from-images
   e2e: [TestUpgrade, TestUpgradeClass, TestUpgradeCommand]
@@ -121,7 +144,7 @@ shards:
   steps:
   - {name: flux, run: make e2e-flux, tests: [test/upstream/flux TestFlux]}
   - {name: adopt, run: make e2e-adopt, tests: [test/upstream/adopt TestAdoptAndReturn]}
-  - {name: classes, run: make compare-classes, tests: [test/upstream/classes TestClasses]}
+  - {name: classes, run: SLIPWAY_TEST_LONG=1 make compare-classes, tests: [test/upstream/classes TestClasses, test/upstream/classes TestExtensionBesideUp]}
 - name: specs-classes
   prepare: make images from-images
   specs: [TestClusterClassChanges, TestClusterClassRollout, TestScale, TestClusterUpgradeScaleIn, TestTemplatesOfProviders]

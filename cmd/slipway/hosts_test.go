@@ -24,11 +24,13 @@ import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
 // TestInstallationWithoutHosts starts the controllers with the kinds and rights of a version that had no provider for hosts.
 func TestInstallationWithoutHosts(t *testing.T) {
+	long.Case(t)
 	t.Parallel()
 	objects := installedObjects(t, cli.Installation{Disabled: cli.Disabled{cli.PartHosts}})
 	for _, object := range objects {

@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -42,6 +43,7 @@ type moveTest struct {
 var errLost = errors.New("the connection is lost")
 
 func TestMove(t *testing.T) {
+	long.Case(t)
 	t.Parallel()
 	shared := startTestManagement(t)
 	objects := append(installedObjects(t, cli.Installation{}), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: shared.namespace}})

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/ports"
 )
 
@@ -28,6 +29,7 @@ spec:
 `
 
 func TestRestoreNamesFlagsAndBundles(t *testing.T) {
+	long.Case(t)
 	t.Parallel()
 	u := newTestUser(t)
 	t.Cleanup(func() { u.expect(0, "down") })

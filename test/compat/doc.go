@@ -23,5 +23,7 @@
 //
 // To record a version, run in its checkout, with SLIPWAY_TEST_BINARIES:
 //
-//	go test ./test/compat -timeout 30m -record v1.2
+//	SLIPWAY_TEST_LONG=1 go test ./test/compat -timeout 30m -record v1.2
+//
+// Then make it the newest in data_test.go, and list the cases that CI skips in the shard "data" of test/checks.yaml.
 package compat

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/test/clients"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestSurvival takes one cluster through kills of the management process and of its machines, a recovery and an update in place.
@@ -29,7 +30,10 @@ func TestSurvival(t *testing.T) {
 	})
 
 	k.stage("killed during the creation", k.testCreation)
-	k.stage("killed while scaling", func(*testing.T) { k.testScaling(cluster()) })
+	k.stage("killed while scaling", func(t *testing.T) {
+		long.Case(t)
+		k.testScaling(cluster())
+	})
 	k.stopWatching() // it would take processor time from the other steps
 	k.stage("availability", func(t *testing.T) { cluster().testAvailability(t) })
 	t.Parallel() // only now, because three control planes need both cores of a small machine

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testcharts"
 	"github.com/slipway-project/slipway/test/testimages"
@@ -66,7 +67,7 @@ type chartsTest struct {
 
 // TestCharts takes a chart from a real registry through a failure, a kill, restores and moves. The command helm reads the results.
 func TestCharts(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	c := &chartsTest{managementCluster: startInForeground(t), uids: map[*workloadCluster]types.UID{}}
 	for _, name := range []string{"canary", "beta"} {
 		c.mustSlipway("create", "cluster", name, "--kubernetes-version", version, "--worker-machine-count", "0", "--addons", "none")

@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testimages"
 )
 
@@ -40,7 +41,7 @@ func (w *workloadCluster) testClassVariable(t *testing.T) {
 
 // TestUpgradeClass upgrades a cluster of a class by one edit, while its API has to answer.
 func TestUpgradeClass(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	m.mustKubectl("", "apply", "--server-side", "-f", dockerClass)
 	key := keyOf("large")

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // settingsOfCloud are KubeadmConfig settings for machines that cloud-init bootstraps. The command adds the settings for containers
@@ -44,7 +45,7 @@ preKubeadmCommands:
 
 // TestCloudInit creates a cluster whose machines are bootstrapped by the real cloud-init, as on a cloud.
 func TestCloudInit(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	image := "localhost/slipway-cloudinit:" + version

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -90,7 +91,7 @@ func (c clusterctl) expect(arguments string, parts ...string) string {
 
 // TestClusterctl uses the unmodified clusterctl on clusters in memory, with a class and without.
 func TestClusterctl(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	template := m.mustSlipway("create", "cluster", "placeholder", "--provider", "memory", "--kubernetes-version", version, "--worker-machine-count", "1", "--dry-run", "-o", "yaml")
 	c := newClusterctl(m, strings.ReplaceAll(template, "placeholder", "${CLUSTER_NAME}"))

@@ -13,12 +13,13 @@ import (
 
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/test/conformance"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testimages"
 )
 
 // TestConformance runs Kubernetes' own tests on a cluster with the defaults of slipway create cluster. Each step has a shard.
 func TestConformance(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	suite, err := conformance.Build(t.Context(), repoRoot, version)
 	m.must(err)

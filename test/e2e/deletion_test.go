@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // testDeleteDuringCreation deletes clusters at several points of their creation.
@@ -36,6 +37,9 @@ func (m *managementCluster) testDeleteDuringCreation(t *testing.T) {
 		}},
 		{"during kubeadm init", 1, func(key client.ObjectKey) string { return m.kubeadmProblem(key, containers.RoleControlPlane) }},
 		{"during kubeadm join", 1, func(key client.ObjectKey) string { return m.kubeadmProblem(key, containers.RoleWorker) }},
+	}
+	if !long.Enabled() {
+		points = points[:len(points)-1] // the last one needs a whole control plane
 	}
 	for i, point := range points {
 		for n := range point.times {

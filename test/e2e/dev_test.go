@@ -5,12 +5,14 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestDevKinds creates a cluster of containers from a DevCluster and DevMachines, and replaces its control plane, which
 // changes the load balancer and the machines together.
 func TestDevKinds(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	manifests := m.mustSlipway("create", "cluster", "dev", "--worker-machine-count", "1", "--kubernetes-version", version, "--dry-run", "-o", "yaml")

@@ -8,7 +8,7 @@
 // no controllers.
 //
 // make e2e runs the stories TestTalk, TestSurvival, TestManifests, TestHosts and TestProvider, two at a time. The steps of a story share its
-// clusters, and also run alone: make e2e RUN=TestTalk/pool. A new feature adds a step. All other tests belong to the shards in
+// clusters, and also run alone: make e2e RUN=TestTalk/pool. A new feature adds a step. RUN adds the long cases. They and all other tests belong to the shards in
 // test/checks.yaml. Tests assert order and results, and only log durations.
 //
 // The tests run if SLIPWAY_TEST_E2E is set. They need a container engine, the images slipway/node:<version> and
@@ -18,7 +18,7 @@
 //	SLIPWAY_E2E_TALK_VERSION  version for the manifests of examples/talk (default: SLIPWAY_E2E_VERSION)
 //	SLIPWAY_E2E_SEED          seed of the kills (default: a new one, which the test logs) and of the soak (default: 1)
 //	SLIPWAY_E2E_STEPS         steps of the soak, in place of a seed
-//	SLIPWAY_E2E_LONG          if set, run the tests of the shards too; some need the images of the version before
+//	SLIPWAY_TEST_LONG         if set, run the tests of the shards too; some need the images of the version before
 //	SLIPWAY_E2E_HOMES         folder of the data directories, which make clean resets (default: .cache/homes)
 //	SLIPWAY_TEST_PROGRAM      the slipway under test (default: built from this checkout)
 package e2e

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // The tests of this file check that one message reports each user error, with the object, the cause and the next step.
@@ -162,6 +163,7 @@ func (m *managementCluster) testNameTaken(t *testing.T) {
 
 // testTemplateDeleted deletes a template, scales up the MachineDeployment that uses it, and creates the template again.
 func (m *managementCluster) testTemplateDeleted(t *testing.T) {
+	long.Case(t)
 	key := keyOf("template")
 	workers := key.Name + "-workers"
 	manifests := m.manifests(key.Name)

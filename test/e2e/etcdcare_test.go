@@ -14,11 +14,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/objects/manifest"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestEtcdCare fills an etcd of 64 MiB with the history of one ConfigMap, and expects the cluster to accept writes again without help.
 func TestEtcdCare(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	m.createClusterWithQuota(t, "one", 64<<20)
 	w := m.waitForCluster(keyOf("one"), 1, 0)

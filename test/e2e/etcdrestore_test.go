@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/s3server"
 )
 
@@ -179,7 +180,7 @@ func (r *restoreTest) testRecover(t *testing.T) {
 
 // TestLostQuorum destroys two of three control planes, then all, and then deletes the Cluster.
 func TestLostQuorum(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	r := newRestoreTest(m, m.s3Store(), 3)
 	r.stage("two destroyed", func(t *testing.T) {

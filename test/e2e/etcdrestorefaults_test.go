@@ -15,11 +15,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestSnapshotRestore returns a running cluster to a snapshot from before an upgrade and before a worker, and then lets a policy recover it.
 func TestSnapshotRestore(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := newManagementCluster(t)
 	m.startForeground()
 	m.waitUntilReady()

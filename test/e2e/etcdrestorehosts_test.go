@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // TestHostsLostQuorum switches off two of three control planes, and then all. Each time they return after the recovery.
 func TestHostsLostQuorum(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	var hosts []*testhosts.Host
 	for i := range 7 {
 		hosts = append(hosts, &testhosts.Host{Name: fmt.Sprint("h", i), Bare: true})

@@ -11,11 +11,12 @@ import (
 	dockerclient "github.com/moby/moby/client"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestLoseTwoOfFive kills two of five control-plane machines at the same time.
 func TestLoseTwoOfFive(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	key := keyOf("five")
 	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--control-plane-machine-count", "5", "--worker-machine-count", "0", "--wait")
@@ -36,7 +37,7 @@ func TestLoseTwoOfFive(t *testing.T) {
 
 // TestFaultsDuringRollouts causes one fault in each of several rollouts of a control plane.
 func TestFaultsDuringRollouts(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startInForeground(t)
 	key := keyOf("faults")
 	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")

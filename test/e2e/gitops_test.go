@@ -16,13 +16,14 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/addons/registries"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // TestFromGit applies only manifests, with Flux's library, on a management cluster without bundles.
 func TestFromGit(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	cache, err := bundles.CacheDir("")
 	own := t.TempDir()
 	for _, part := range []string{"binaries", "debian", "debs"} {

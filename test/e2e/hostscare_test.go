@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -25,7 +26,7 @@ spec:
 
 // TestHostsCare repairs, patches and reboots three control planes and a worker, and replaces none.
 func TestHostsCare(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c"}, {Name: "d", Bare: true}}
 	c := hostCluster{hostPool: newHostPool(t, hosts...)}
 	c.add(nil, hosts...)

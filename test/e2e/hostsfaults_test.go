@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -45,7 +46,7 @@ var hostFaults = []struct {
 
 // TestHostsFaults gives a host real faults, first while it is free, then on its way to a node.
 func TestHostsFaults(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	host, clone := &testhosts.Host{Name: "faulty"}, &testhosts.Host{Name: "clone"}
 	p := newHostPool(t, host, clone)
 	p.add(nil, host)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -21,7 +22,7 @@ type hostCluster struct {
 
 // TestHostsLife follows one cluster from empty hosts to empty hosts.
 func TestHostsLife(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "a1"}, {Name: "a2"}, {Name: "b1", Bare: true}, {Name: "b2"}, {Name: "c1"}, {Name: "c2"}}
 	c := hostCluster{hostPool: newHostPool(t, hosts...)}
 	c.addLostAndFound()

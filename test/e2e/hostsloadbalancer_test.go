@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // TestHostsLoadBalancer moves a control plane to a Host in another subnet, behind HAProxy with the configuration of the manual.
 func TestHostsLoadBalancer(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	first, second := &testhosts.Host{Name: "first"}, &testhosts.Host{Name: "second", Remote: true}
 	p := newHostPool(t, first, second)
 	manual, err := os.ReadFile(filepath.Join(repoRoot, "docs/guides/hosts.md"))

@@ -10,6 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // ownUsersManifest is a Pod with its own user namespace and a volume.
@@ -43,7 +45,7 @@ spec:
 // TestHostUsers creates a cluster by the command, with Pods in the node's and in their own user namespace. Its shard runs it on
 // engines with other settings.
 func TestHostUsers(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	m.mustSlipway("create", "cluster", "users", "--worker-machine-count", "1", "--kubernetes-version", version)

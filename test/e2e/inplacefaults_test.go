@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/access"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 const onlyWorkers = "test ! -e /etc/kubernetes/admin.conf || exit 0; "
@@ -30,7 +31,7 @@ done 2>/dev/null`
 
 // TestInPlaceFaults upgrades three control planes and a worker in spite of faults, and compares them with new machines.
 func TestInPlaceFaults(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := newManagementCluster(t)
 	m.startForeground()
 	m.waitUntilReady()

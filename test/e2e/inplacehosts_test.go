@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -42,7 +43,7 @@ func (w *workloadCluster) upgradeFullPool(t *testing.T) {
 
 // TestHostsInPlace upgrades a cluster without a spare host, changes its files, and returns the hosts as they were.
 func TestHostsInPlace(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	pool, w := newFullPool(t)
 	pool.step("upgrade", w.upgradeFullPool)
 	pool.step("pods", func(t *testing.T) { w.testPods(t, 2) })
@@ -61,7 +62,7 @@ func TestHostsInPlace(t *testing.T) {
 
 // TestPivotInPlace is that upgrade in a cluster that manages itself.
 func TestPivotInPlace(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	pool, w := newFullPool(t)
 	p := pivotTest{own: newManagementCluster(t)}
 	p.own.hosts = pool.hosts

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 const etcdCopy = "/var/lib/slipway/host/update/etcd-before-upgrade.db"
@@ -25,7 +26,7 @@ LC_ALL=C sed -i '$a older' /usr/local/bin/containerd`
 
 // TestInPlaceSingle follows a single control plane through a patch version, a renewal, refusals, a rollback, and a failure after the point of no return.
 func TestInPlaceSingle(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	earlier := talkFrom[:len(talkFrom)-1] + "0"
 	commands := fmt.Sprintf("preKubeadmCommands: [%q]", fmt.Sprintf(relabel, talkFrom, earlier, regexp.QuoteMeta(talkFrom)))

@@ -17,11 +17,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestKill repeats the kills of TestSurvival at other points.
 func TestKill(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	k := newKillTest(t)
 	for range 4 {
 		k.testCreation(t)

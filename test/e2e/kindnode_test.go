@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	manifests "github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestKindNodeImage creates a cluster from a node image like kind's (kindest/node), which has neither Slipway's files nor the
 // image of the Pod network.
 func TestKindNodeImage(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	image := "localhost/kindest/node:" + version

@@ -24,10 +24,7 @@ import (
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-const (
-	enableVariable     = "SLIPWAY_TEST_E2E"
-	enableLongVariable = "SLIPWAY_E2E_LONG"
-)
+const enableVariable = "SLIPWAY_TEST_E2E"
 
 // Timeouts end a test that hangs. None of them is a claim about speed: benchmarks measure that.
 const (
@@ -130,14 +127,6 @@ func skipUnlessEnabled(t *testing.T) {
 	t.Helper()
 	if os.Getenv(enableVariable) == "" {
 		t.Skip("creates containers: run make e2e")
-	}
-}
-
-// skipUnlessLongEnabled skips tests that take long or need the images of both versions.
-func skipUnlessLongEnabled(t *testing.T) {
-	t.Helper()
-	if os.Getenv(enableLongVariable) == "" {
-		t.Skip("takes many minutes: run its shard of make e2e-long")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/manual"
 	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/testhosts"
@@ -27,13 +28,13 @@ func (m *managementCluster) follow(page, folder string, replace ...string) {
 }
 
 func TestTutorial(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	newManagementCluster(t).follow("docs/start/tutorial.md", t.TempDir())
 }
 
 // TestProductionPath follows the page in a private network. TestSoak tests its promise that the cluster outlasts a server.
 func TestProductionPath(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	folder, storage := t.TempDir(), t.TempDir()
 	pool, hosts := newPrivateSite(t, 1, 3)
 	rules := map[string]string{}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // fenceRecord stays after a move, because it keeps the source from creating the cluster again.
@@ -175,7 +176,7 @@ func (w *workloadCluster) testMove(t *testing.T, unowned []string) {
 
 // TestClusterctlMove moves a cluster with the unmodified clusterctl, which keeps neither UIDs nor statuses.
 func TestClusterctlMove(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := newMoveTest(t)
 	before := m.identities()
 	newClusterctl(m.holder, "").expect("move --to-kubeconfig " + filepath.Join(m.other.home, "kubeconfig"))

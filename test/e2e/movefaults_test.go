@@ -15,12 +15,13 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestMoveFaults moves a cluster there and back, and kills slipway move ten times at random moments. No container may be replaced or
 // orphaned. In the end slipway reset removes both management clusters.
 func TestMoveFaults(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := &moveFaults{moveTest: newMoveTest(t), random: seededRandom(t)}
 	before := m.identities()
 	m.rollBackBlockedMove()

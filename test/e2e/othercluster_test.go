@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/deploy/release"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -26,7 +27,7 @@ const releaseVersion = "e2e"
 // TestOtherManagementCluster installs the controllers on a Kubernetes cluster that Slipway did not create, first with Helm, then
 // with Kustomize, and manages a cluster of containers from there.
 func TestOtherManagementCluster(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := newManagementCluster(t)
 	node := m.startKubeadmCluster()
 	files := m.loadControllersImage(node)

@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -168,7 +169,7 @@ func (p *pivotTest) loseMachine(end func(machine, node string)) {
 
 // TestPivot follows a cluster of containers that manages itself, until it loses its quorum and a backup brings both its clusters back.
 func TestPivot(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	t.Cleanup(func() { removeControllersImages(t) })
 	first := startManagementCluster(t)
 	p := newPivotTest(t, first, "--control-plane-machine-count", "3", "--worker-machine-count", "0")
@@ -225,7 +226,7 @@ grep -F -- "-$(sha256sum <"$0" | cut -c 1-12)" | xargs -r docker rmi`
 
 // TestPivotOnHosts is TestPivot on five hosts. In the end the clusters move back, and the hosts are as before.
 func TestPivotOnHosts(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c"}, {Name: "d"}, {Name: "e"}}
 	pool := newHostPool(t, hosts...)
 	pool.add(nil, hosts...)

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/slipway-project/slipway/test/long"
 )
 
-// testAvailability scales a control plane to three machines, kills one of them and the worker, and scales it down again.
+// testAvailability scales a control plane to three machines, kills the worker, and scales it down again. The long case also kills etcd's leader.
 func (w *workloadCluster) testAvailability(t *testing.T) {
 	m, controlPlane := w.management, w.controlPlane(t).Name
 	stopRequests := w.expectAllAnswered(t)
@@ -24,9 +26,13 @@ func (w *workloadCluster) testAvailability(t *testing.T) {
 	leader, worker := w.etcdLeader(t), w.machineNames(t, false)[0]
 	w.killMachine(t, worker)
 	w.expectRepairWithoutTimeout(t, worker)
-	m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
-	w.killMachine(t, leader)
-	w.waitForReplacement(t, 3, 1, leader, worker)
+	killed := []string{worker}
+	if long.Enabled() {
+		m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
+		w.killMachine(t, leader)
+		killed = append(killed, leader)
+	}
+	w.waitForReplacement(t, 3, 1, killed...)
 	w.expectVoters(t, 3)
 
 	stopRequests = w.expectAllAnswered(t)
@@ -55,7 +61,7 @@ func (w *workloadCluster) expectRepairWithoutTimeout(t *testing.T, killed string
 
 // TestRestartRollout replaces all control-plane machines with new ones of the same version.
 func TestRestartRollout(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	key := keyOf("replaced")
 	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")

@@ -17,13 +17,14 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 const rotationTimeout = 30 * time.Minute
 
 // TestRotateAuthorities rotates the authorities of three control-plane machines and a worker while clients use the API.
 func TestRotateAuthorities(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	m.mustSlipway("create", "cluster", "one", "--kubernetes-version", version, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
 	before := m.waitForCluster(keyOf("one"), 3, 1)

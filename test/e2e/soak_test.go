@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/slipway-project/slipway/test/debianimage"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/testcharts"
 	"github.com/slipway-project/slipway/test/testhosts"
@@ -44,7 +45,7 @@ type soak struct {
 
 // TestSoak takes an application through operations and faults. docs/development/soak.md has its rules.
 func TestSoak(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	seed, err := strconv.ParseUint(envOr("SLIPWAY_E2E_SEED", "1"), 10, 64)
 	if err != nil {
 		t.Fatalf("the seed is no number: %v", err)

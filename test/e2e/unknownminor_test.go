@@ -14,12 +14,13 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/releases/mirrortest"
 	"github.com/slipway-project/slipway/internal/nodeimage/sources"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestUnknownMinor hides the sources of the newest minor version, builds its node image from release files, and runs a cluster of it.
 // It replaces that image until it ends, so it must run alone.
 func TestUnknownMinor(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	must := func(env []string, program string, arguments ...string) result {
 		got := m.run(env, "", program, arguments...)

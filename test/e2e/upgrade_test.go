@@ -8,12 +8,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestUpgrade applies the unchanged files of examples/talk: three control-plane machines and a worker at one version. It
 // upgrades first the control plane, then the workers.
 func TestUpgrade(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	m.mustKubectl("", "apply", "--server-side", "-f", talkPath("1-cluster.yaml"), "-f", talkPath("2-docker-cluster.yaml"), "-f", talkPath("3-control-plane.yaml"),
@@ -57,7 +59,7 @@ func TestUpgrade(t *testing.T) {
 
 // TestUpgradeCommand upgrades a cluster of slipway create cluster with one command.
 func TestUpgradeCommand(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	m.mustSlipway("create", "cluster", "one", "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
 	w := m.waitForCluster(keyOf("one"), 3, 1)

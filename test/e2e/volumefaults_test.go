@@ -17,13 +17,14 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/s3server"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // TestVolumeFaults interrupts the moves of PostgreSQL on hosts, and then destroys its host.
 func TestVolumeFaults(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b"}, {Name: "c"}}
 	p := newHostPool(t, hosts...)
 	p.add(nil, hosts...)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testimages"
 )
 
@@ -132,7 +133,7 @@ func (s shop) expectRows(t *testing.T) {
 
 // TestVolumeRollouts takes PostgreSQL on containers through an upgrade by replacement and a rotation, and restores it in another cluster.
 func TestVolumeRollouts(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m, folder := startManagementCluster(t), t.TempDir()
 	m.must(os.WriteFile(filepath.Join(folder, store.Marker), nil, 0o600))
 	m.mustSlipway("create", "cluster", "demo", "--kubernetes-version", talkFrom, "--worker-machine-count", "1", "--wait=9m")

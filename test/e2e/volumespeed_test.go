@@ -16,6 +16,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -33,7 +34,7 @@ var volumeShapes = []struct{ name, fill, change string }{
 
 // TestVolumeSpeed takes turns with rsync between two hosts. docs/development/benchmarks.md has the method.
 func TestVolumeSpeed(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	a, b := &testhosts.Host{Name: "a"}, &testhosts.Host{Name: "b"}
 	p := newHostPool(t, a, b)
 	p.add(nil, a, b)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustercheck"
 	"github.com/slipway-project/slipway/test/debianimage"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -32,7 +33,7 @@ type database struct {
 
 // TestWorkloads runs a database on containers, and keeps its rows through an upgrade.
 func TestWorkloads(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	m := startManagementCluster(t)
 	m.mustSlipway("create", "cluster", "demo", "--kubernetes-version", talkFrom, "--worker-machine-count", "2", "--wait=9m")
 	w := m.waitForCluster(keyOf("demo"), 1, 2)
@@ -56,7 +57,7 @@ func TestWorkloads(t *testing.T) {
 
 // TestHostsWorkloads does so on three hosts in two subnets, without an endpoint or a spare host.
 func TestHostsWorkloads(t *testing.T) {
-	skipUnlessLongEnabled(t)
+	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c", Remote: true}}
 	p := newHostPool(t, hosts...)
 	p.add(nil, hosts...)

@@ -29,6 +29,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -101,6 +102,7 @@ func (s *slowHosts) Operate(ctx context.Context, operation plan.Operation) error
 
 // Machines that all choose at the same moment, among as many Hosts, must install at the same time and rarely want the same Host.
 func TestHundredHostsJoinInParallel(t *testing.T) {
+	long.Case(t)
 	t.Parallel()
 	c, conn := adminClient(t), &transport{}
 	f := &fixture{T: t, client: c, namespace: servers.Namespace(t, c)}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/test/buildtest"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // exportOf returns a tree with the given files. Names that end with a slash are directories; contents
@@ -110,6 +111,7 @@ func TestStripRemovesMirrors(t *testing.T) {
 
 // TestInstallBaseInDocker installs the base as the current user, with access to the engine only.
 func TestInstallBaseInDocker(t *testing.T) {
+	long.Case(t)
 	if os.Getenv(buildtest.DockerVariable) == "" {
 		t.Skipf("needs a container engine and Debian's mirrors: set %s=1", buildtest.DockerVariable)
 	}

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // installation is a management cluster of bin/slipway with the Cluster "one".
@@ -112,6 +113,7 @@ func clusterOne(blocking, version, greeting, strategy string) object {
 
 // TestExtensionBesideUp follows a cluster in memory from its creation to its deletion.
 func TestExtensionBesideUp(t *testing.T) {
+	long.Case(t)
 	requireServers(t)
 	t.Parallel()
 	i := newInstallation(t)
