@@ -48,7 +48,7 @@ func (w Wait) Until(ctx context.Context, check func(context.Context) (pending st
 	var failingSince time.Time
 	for pause, first := interval/10, true; first || ctx.Err() == nil; pause, first = min(pause*5/4, interval), false {
 		asked := time.Now()
-		checking, cancel := context.WithTimeout(ctx, min(max(w.Limit-time.Since(began), shortestCheck), longestCheck))
+		checking, cancel := ForCheck(ctx, began.Add(w.Limit))
 		pending, err := check(checking)
 		cancel()
 		switch {
@@ -81,6 +81,11 @@ func (w Wait) Until(ctx context.Context, check func(context.Context) (pending st
 		return ctx.Err()
 	}
 	return errors.New("interrupted; " + w.Advice)
+}
+
+// ForCheck limits one check of a wait that ends at the deadline.
+func ForCheck(ctx context.Context, deadline time.Time) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, min(max(time.Until(deadline), shortestCheck), longestCheck))
 }
 
 // isTransient includes refusals after the first check, because a server that starts refuses valid credentials for a moment.

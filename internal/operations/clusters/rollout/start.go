@@ -64,7 +64,9 @@ func (a Await) Run(ctx context.Context, deadline time.Time) (tree clustertree.Tr
 		return fmt.Errorf("the rollout of Cluster %s has not started in time: %s", tree.Cluster.Name, notStarted)
 	}}.Until(ctx, func(context.Context) (notStarted string, err error) {
 		for ; err == nil; err = a.Watch(ctx) {
-			if notStarted, tree, err = a.Read(ctx); err != nil {
+			reading, cancel := operations.ForCheck(ctx, deadline) // a watch may outlast the context of this check
+			notStarted, tree, err = a.Read(reading)
+			if cancel(); err != nil {
 				break
 			}
 			// The status of a paused cluster is not kept up to date.
