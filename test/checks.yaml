@@ -28,7 +28,9 @@ shards:
   prepare: make images
   steps:
   - {name: survival, run: make e2e RUN=TestSurvival, tests: [test/e2e TestSurvival/killed_while_scaling]}
-  - {name: manifests, run: make e2e RUN=TestManifests, tests: [test/e2e TestManifests/errors_of_objects/template_deleted]}
+  - name: manifests
+    run: make e2e RUN=TestManifests
+    tests: [test/e2e TestManifests/errors_of_objects/template_deleted, test/e2e TestManifests/deletion_during_the_creation/during_kubeadm_join]
 - name: data
   prepare: make binaries
   steps:
@@ -39,9 +41,10 @@ shards:
   prepare: make images
   steps:
   - name: long cases
-    run: SLIPWAY_TEST_LONG=1 make test WITH=containers PACKAGES='./cmd/slipway ./test/integration ./internal/nodeimage/debianbase ./internal/management/standalone'
+    run: SLIPWAY_TEST_LONG=1 make test WITH=containers PACKAGES='./cmd/slipway ./test/integration ./internal/{nodeimage/debianbase,management/standalone,operations/management/move}'
     tests:
     - cmd/slipway TestMove
+    - internal/operations/management/move TestReads/grow_linearly
     - cmd/slipway TestInstallationWithoutHosts
     - cmd/slipway TestRestoreNamesFlagsAndBundles
     - test/integration TestHundredHostsJoinInParallel

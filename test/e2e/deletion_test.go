@@ -38,19 +38,20 @@ func (m *managementCluster) testDeleteDuringCreation(t *testing.T) {
 		{"during kubeadm init", 1, func(key client.ObjectKey) string { return m.kubeadmProblem(key, containers.RoleControlPlane) }},
 		{"during kubeadm join", 1, func(key client.ObjectKey) string { return m.kubeadmProblem(key, containers.RoleWorker) }},
 	}
-	if !long.Enabled() {
-		points = points[:len(points)-1] // the last one needs a whole control plane
-	}
 	for i, point := range points {
-		for n := range point.times {
-			key := keyOf(fmt.Sprintf("early-%d-%d", i, n))
-			t.Logf("delete %s", point.name)
-			m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
-			eventually(t, creationTimeout, point.name, func() string { return point.problem(key) })
-			m.recordVolumes()
-			m.mustSlipway("delete", "cluster", key.Name, "--wait=4m")
-			m.expectNothingLeft(append(before, defaultResourceSet))
-		}
+		m.stage(point.name, func(t *testing.T) {
+			if i == len(points)-1 { // it needs a whole control plane
+				long.Case(t)
+			}
+			for n := range point.times {
+				key := keyOf(fmt.Sprintf("early-%d-%d", i, n))
+				m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
+				eventually(t, creationTimeout, point.name, func() string { return point.problem(key) })
+				m.recordVolumes()
+				m.mustSlipway("delete", "cluster", key.Name, "--wait=4m")
+				m.expectNothingLeft(append(before, defaultResourceSet))
+			}
+		})
 	}
 }
 

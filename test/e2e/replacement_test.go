@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/test/long"
 )
 
-// testAvailability scales a control plane to three machines, kills the worker, and scales it down again. The long case also kills etcd's leader.
+// testAvailability scales a control plane to three machines, kills one of them and the worker, and scales it down again.
 func (w *workloadCluster) testAvailability(t *testing.T) {
 	m, controlPlane := w.management, w.controlPlane(t).Name
 	stopRequests := w.expectAllAnswered(t)
@@ -26,13 +26,9 @@ func (w *workloadCluster) testAvailability(t *testing.T) {
 	leader, worker := w.etcdLeader(t), w.machineNames(t, false)[0]
 	w.killMachine(t, worker)
 	w.expectRepairWithoutTimeout(t, worker)
-	killed := []string{worker}
-	if long.Enabled() {
-		m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
-		w.killMachine(t, leader)
-		killed = append(killed, leader)
-	}
-	w.waitForReplacement(t, 3, 1, killed...)
+	m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
+	w.killMachine(t, leader)
+	w.waitForReplacement(t, 3, 1, leader, worker)
 	w.expectVoters(t, 3)
 
 	stopRequests = w.expectAllAnswered(t)

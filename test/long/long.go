@@ -11,13 +11,10 @@ import (
 // Variable enables the long cases.
 const Variable = "SLIPWAY_TEST_LONG"
 
-// Enabled reports whether the long cases run.
-func Enabled() bool { return os.Getenv(Variable) != "" }
-
-// Case skips a test unless they do. CI fails if no shard names it.
+// Case skips a test unless Variable is set. CI fails if no shard names it.
 func Case(t testing.TB) {
 	t.Helper()
-	if !Enabled() {
+	if os.Getenv(Variable) == "" {
 		t.Skipf("a long case: run its shard of make e2e-long, or set %s=1", Variable)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -131,6 +132,7 @@ func TestReads(t *testing.T) {
 	ctrllog.SetLogger(logr.Discard()) // without a logger, clients print a stack trace after 30 seconds
 	source, target := startCountingSide(t), startCountingSide(t)
 	t.Run("grow linearly", func(t *testing.T) {
+		long.Case(t)
 		count := func(size int) (requests, objects float64) {
 			options := createFleet(t, source, target, size)
 			moveFleet(t, options, size)
