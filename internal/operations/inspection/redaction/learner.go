@@ -49,9 +49,6 @@ func (l *Learner) Learn(value string) {
 		l.add(base64.RawStdEncoding.EncodeToString([]byte(value[:len(value)/3*3])))
 	}
 	for _, text := range []string{value, decode(value)} {
-		if !utf8.ValidString(text) {
-			continue
-		}
 		text = strings.TrimSpace(text)
 		for line := range strings.Lines(text) {
 			if line = strings.TrimSpace(line); line == text || isUnusual(line) {
@@ -71,8 +68,8 @@ func (l *Learner) addLine(line string) {
 		quoted := strconv.Quote(form)
 		l.add(form, quoted[1:len(quoted)-1], phrase.OneLine(form))
 	}
-	// A password can contain the characters that divide a URL.
-	for _, separators := range []string{"\"'=", "\"'`=:,;@/\\&?|<>()[]{}"} {
+	// A password can contain the characters that divide a URL. Bytes that are not UTF-8, as in a file in Latin-1, may change on their way to a log.
+	for _, separators := range []string{"\"'=", "\"'`=:,;@/\\&?|<>()[]{}\uFFFD"} {
 		for word := range strings.FieldsFuncSeq(line, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(separators, r) }) {
 			if isUnusual(word) && word[0] != '/' && !strings.HasPrefix(word, "--") {
 				l.add(word)

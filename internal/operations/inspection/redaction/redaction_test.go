@@ -59,6 +59,7 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 
 func FuzzLearnedWordIsRemoved(f *testing.F) {
 	f.Add("echo \"a\"\n", "b: hunte")
+	f.Add("f\xfcr", "0")
 	f.Fuzz(func(t *testing.T, value, text string) {
 		learner := NewLearner()
 		learner.Learn(value + " hunter22 " + value)
