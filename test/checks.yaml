@@ -147,7 +147,12 @@ shards:
   steps:
   - {name: flux, run: make e2e-flux, tests: [test/upstream/flux TestFlux]}
   - {name: adopt, run: make e2e-adopt, tests: [test/upstream/adopt TestAdoptAndReturn]}
-  - {name: classes, run: SLIPWAY_TEST_LONG=1 make compare-classes, tests: [test/upstream/classes TestClasses, test/upstream/classes TestExtensionBesideUp]}
+- name: classes
+  prepare: make binaries
+  steps:
+  - name: classes
+    run: SLIPWAY_TEST_LONG=1 make compare-classes
+    tests: [test/upstream/classes TestClasses, test/upstream/classes TestExtensionBesideUp]
 - name: specs-classes
   prepare: make images from-images
   specs: [TestClusterClassChanges, TestClusterClassRollout, TestScale, TestClusterUpgradeScaleIn, TestTemplatesOfProviders]
