@@ -28,6 +28,7 @@ shards:
   prepare: make images
   steps:
   - {name: survival, run: make e2e RUN=TestSurvival, tests: [test/e2e TestSurvival/killed_while_scaling]}
+  - {name: talk, run: make e2e RUN=TestTalk, tests: [test/e2e TestTalk/restore]}
   - name: manifests
     run: make e2e RUN=TestManifests
     tests: [test/e2e TestManifests/errors_of_objects/template_deleted, test/e2e TestManifests/deletion_during_the_creation/during_kubeadm_join]
@@ -40,15 +41,20 @@ shards:
 - name: servers
   prepare: make images
   steps:
-  - name: long cases
-    run: SLIPWAY_TEST_LONG=1 make test WITH=containers PACKAGES='./cmd/slipway ./test/integration ./internal/{nodeimage/debianbase,management/standalone,operations/management/move}'
+  - name: nodes
+    run: SLIPWAY_TEST_LONG=1 make test WITH=containers PACKAGES='./internal/{nodeimage,nodeimage/debianbase,providers/cloudconfig}'
+    tests:
+    - internal/nodeimage TestNodeBootsInDocker
+    - internal/nodeimage/debianbase TestInstallBaseInDocker
+    - internal/providers/cloudconfig TestKubeadmInitInDocker
+  - name: management
+    run: SLIPWAY_TEST_LONG=1 make test-servers PACKAGES='./cmd/slipway ./test/integration ./internal/{management/standalone,operations/management/move}'
     tests:
     - cmd/slipway TestMove
     - internal/operations/management/move TestReads/grow_linearly
     - cmd/slipway TestInstallationWithoutHosts
     - cmd/slipway TestRestoreNamesFlagsAndBundles
     - test/integration TestHundredHostsJoinInParallel
-    - internal/nodeimage/debianbase TestInstallBaseInDocker
     - internal/management/standalone TestDamagedDatabaseIsReportedAndUnchanged
 - name: upgrade
   prepare: make images from-images

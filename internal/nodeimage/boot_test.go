@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
 	"github.com/slipway-project/slipway/test/buildtest"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // ignoredChecks are the preflight checks of kubeadm that fail in a container because they inspect the
@@ -158,6 +159,7 @@ func startNode(t *testing.T, image string) testNode {
 
 // TestNodeBootsInDocker builds the newest node image and starts a single-node cluster with it.
 func TestNodeBootsInDocker(t *testing.T) {
+	long.Case(t)
 	if os.Getenv(buildtest.DockerVariable) == "" {
 		t.Skipf("needs a container engine: set %s=1", buildtest.DockerVariable)
 	}

@@ -8,8 +8,8 @@
 // no controllers.
 //
 // make e2e runs the stories TestTalk, TestSurvival, TestManifests, TestHosts and TestProvider, two at a time. The steps of a story share its
-// clusters, and also run alone: make e2e RUN=TestTalk/pool. A new feature adds a step. RUN adds the long cases. They and all other tests belong to the shards in
-// test/checks.yaml. Tests assert order and results, and only log durations.
+// clusters, and also run alone: make e2e RUN=TestTalk/pool. A new feature adds a step. RUN adds the long cases. They and all other tests
+// belong to the shards in test/checks.yaml. Tests assert order and results, and only log durations.
 //
 // The tests run if SLIPWAY_TEST_E2E is set. They need a container engine, the images slipway/node:<version> and
 // slipway/haproxy, and the Kubernetes binaries that "slipway image build" leaves in the cache. Other variables:

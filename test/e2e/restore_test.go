@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // testRestore deletes the data directory while a cluster with one worker runs, and restores it from a backup. The cluster must
 // keep its Machines and containers, and be managed again.
 func (w *workloadCluster) testRestore(t *testing.T) {
+	long.Case(t)
 	m, key := w.management, w.key
 	dir := t.TempDir()
 	secretKey, backup := filepath.Join(dir, "slipway.key"), filepath.Join(dir, "one.age")

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // These tests run bootstraps in real nodes. They need SLIPWAY_TEST_DOCKER and a node image: SLIPWAY_TEST_NODE_IMAGE
@@ -253,6 +254,7 @@ func TestBackgroundAndFilesInDocker(t *testing.T) {
 
 // The bootstrap of a first control plane, up to a Node with its provider ID.
 func TestKubeadmInitInDocker(t *testing.T) {
+	long.Case(t)
 	client, machine := newNode(t, containers.RoleControlPlane)
 	node := client.Node(machine.Key)
 	text := `## template: jinja
