@@ -88,6 +88,9 @@ func (m *Mirror) AddBuilt(binaries string) error {
 		return fmt.Errorf("read compiled programs: %w", err)
 	}
 	for _, entry := range entries {
+		if entry.Type().IsRegular() { // restic for hosts
+			continue
+		}
 		folder := filepath.Join(binaries, entry.Name())
 		// The folder lacks Kubernetes if its compilation was interrupted.
 		if _, err := os.Stat(filepath.Join(folder, "kubelet")); strings.HasPrefix(entry.Name(), "v1.") && err == nil {
