@@ -32,12 +32,6 @@ shards:
   - name: manifests
     run: make e2e RUN=TestManifests
     tests: [test/e2e TestManifests/errors_of_objects/template_deleted, test/e2e TestManifests/deletion_during_the_creation/during_kubeadm_join]
-- name: data
-  prepare: make binaries
-  steps:
-  - name: earlier versions
-    run: SLIPWAY_TEST_LONG=1 make test-servers PACKAGES='-run TestData ./test/compat'
-    tests: [test/compat TestData/4cd976bc, test/compat TestData/9059567f, test/compat TestData/4f701502/directory]
 - name: servers
   prepare: make images
   steps:
@@ -48,14 +42,13 @@ shards:
     - internal/nodeimage/debianbase TestInstallBaseInDocker
     - internal/providers/cloudconfig TestKubeadmInitInDocker
   - name: management
-    run: SLIPWAY_TEST_LONG=1 make test-servers PACKAGES='./cmd/slipway ./test/integration ./internal/{management/standalone,operations/management/move}'
+    run: SLIPWAY_TEST_LONG=1 make test-servers PACKAGES='./cmd/slipway ./test/integration ./internal/operations/management/move'
     tests:
     - cmd/slipway TestMove
     - internal/operations/management/move TestReads/grow_linearly
     - cmd/slipway TestInstallationWithoutHosts
     - cmd/slipway TestRestoreNamesFlagsAndBundles
     - test/integration TestHundredHostsJoinInParallel
-    - internal/management/standalone TestDamagedDatabaseIsReportedAndUnchanged
 - name: upgrade
   prepare: make images from-images
   e2e: [TestUpgrade, TestUpgradeClass, TestUpgradeCommand]

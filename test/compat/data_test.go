@@ -20,7 +20,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -35,8 +34,6 @@ const (
 	keptTotal   = 3 + keptWorkers
 	// Each start of an API server costs more than all checks on it, so the oldest directory also serves the files of moves.
 	oldest = "1c27470"
-	// CI opens the directory that needs all migrations, and the backup that has most kinds. The others are long cases.
-	newest = "4f701502"
 )
 
 // TestData starts the present program on recorded data directories and backups: all objects and clusters
@@ -49,14 +46,11 @@ func TestData(t *testing.T) {
 		t.Run("record move", recordMove)
 	}
 	versions := recordedVersions(t, dataFolder, archiveSuffix)
-	if !slices.Contains(versions, oldest) || !slices.Contains(versions, newest) {
-		t.Fatalf("%s or %s is not recorded", oldest, newest)
+	if !slices.Contains(versions, oldest) {
+		t.Fatalf("%s is not recorded", oldest)
 	}
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
-			if version != oldest && version != newest {
-				long.Case(t)
-			}
 			t.Parallel()
 			testVersion(t, version)
 		})
@@ -71,9 +65,6 @@ func testVersion(t *testing.T, version string) {
 	readJSON(t, filepath.Join(folder, objectsInside), &recorded)
 	copied := readFile(t, filepath.Join(folder, homeInside, "kubeconfig"))
 	t.Run("directory", func(t *testing.T) {
-		if version != oldest {
-			long.Case(t)
-		}
 		m := newManagement(t, filepath.Join(folder, homeInside))
 		m.serveHosts(recorded)
 		if _, err := os.Stat(filepath.Join(m.home, "owner.json")); err == nil {

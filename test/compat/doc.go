@@ -23,7 +23,5 @@
 //
 // To record a version, run in its checkout, with SLIPWAY_TEST_BINARIES:
 //
-//	SLIPWAY_TEST_LONG=1 go test ./test/compat -timeout 30m -record v1.2
-//
-// Then make it the newest in data_test.go, and list the cases that CI skips in the shard "data" of test/checks.yaml.
+//	go test ./test/compat -timeout 30m -record v1.2
 package compat

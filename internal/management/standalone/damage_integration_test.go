@@ -20,7 +20,6 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/homes"
-	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -99,7 +98,6 @@ func sums(t *testing.T, dir string) map[string]string {
 }
 
 func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
-	long.Case(t)
 	t.Parallel()
 	binaries := withEtcd(t)
 	home := homes.New(t)
