@@ -32,6 +32,8 @@ type pendingWrite struct {
 	// alive is true when the answer showed an object that is not being deleted.
 	alive  bool
 	sentAt time.Time
+	// askedAt is the age of the write at the last question to the API server.
+	askedAt time.Duration
 }
 
 // barrierTimeout is the time after which the engine asks the API server about a write that the cache
@@ -82,8 +84,9 @@ func (r *reconciler) notYetCached(ctx context.Context, writes []pendingWrite) ([
 		if err != nil {
 			return nil, err
 		}
-		if !visible && r.engine.now().Sub(write.sentAt) > barrierTimeout {
-			visible = r.isDeleted(ctx, write, cachedType)
+		// The questions get rarer, because a busy server is the usual reason for a late cache.
+		if age := r.engine.now().Sub(write.sentAt); !visible && age > write.askedAt+min(max(write.askedAt, barrierTimeout), time.Minute) {
+			visible, write.askedAt = r.isDeleted(ctx, write, cachedType), age
 		}
 		if !visible {
 			pending = append(pending, write)

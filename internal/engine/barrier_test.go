@@ -3,11 +3,15 @@
 package engine
 
 import (
+	"context"
 	"slices"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -131,5 +135,29 @@ func TestBarrierIgnoresUnreadKinds(t *testing.T) {
 	left, err := env.reconciler.notYetCached(t.Context(), []pendingWrite{{kind: machineKind, key: Key{Name: "never-read"}, resourceVersion: "7", mayCreate: true, sentAt: env.now}})
 	if err != nil || len(left) > 0 {
 		t.Errorf("the barrier waits for %v, %v", left, err)
+	}
+}
+
+func TestBarrierAsksRarelyWhileTheCacheIsLate(t *testing.T) {
+	machine := testMachine()
+	env := newTestEnv(t, Options{}, nil, func(snapshot) plan.Plan[clusterv1.MachineStatus] {
+		return plan.New(plan.Converge("Seen"), clusterv1.MachineStatus{})
+	}, machine)
+	env.reconcile()
+	sent := env.now
+	var asked []float64
+	env.reconciler.engine.apiReader = interceptor.NewClient(env.server, interceptor.Funcs{
+		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+			asked = append(asked, env.now.Sub(sent).Seconds())
+			return c.Get(ctx, key, object)
+		},
+	})
+	env.reconciler.state(subjectKey).pendingWrites = []pendingWrite{{kind: machineKind, key: subjectKey, uid: machine.UID, resourceVersion: "99999", sentAt: sent}}
+	for range 180 {
+		env.now = env.now.Add(time.Second)
+		env.reconcile()
+	}
+	if want := []float64{6, 13, 27, 55, 111, 172}; !slices.Equal(asked, want) {
+		t.Errorf("asked the API server after %v seconds, want %v", asked, want)
 	}
 }
