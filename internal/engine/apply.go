@@ -80,7 +80,7 @@ func (r *reconciler) applyActions(ctx context.Context, key Key, state *objectSta
 		switch {
 		case err == nil:
 			applied += count
-			r.engine.pacer.steps.record(decided.object, r.engine.now())
+			r.engine.pacer.recordStep(decided.object, r.engine.now())
 		case r.noLongerOwned(ctx):
 			return reconcile.Result{}, nil
 		case count > 1, isConflict(err) && (state.backoff.conflicts < conflictsBeforeFailure || !isRejected(err)):

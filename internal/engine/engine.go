@@ -5,6 +5,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	goruntime "runtime"
 	"strings"
 	"sync"
 	"time"
@@ -91,7 +92,7 @@ func New(mgr manager.Manager, options Options) *Engine {
 		manager: mgr, options: options, now: now,
 		cache: mgr.GetCache(), apiReader: apiReader, writer: writer,
 		providerKinds: &providerKinds{reader: mgr.GetCache(), mapper: mgr.GetRESTMapper(), roles: map[kindRole]bool{}, health: options.Providers},
-		pacer:         writePacer{debounceMin: debounceMin},
+		pacer:         writePacer{debounceMin: debounceMin, starts: newStartQueue(startsPerProcessor * goruntime.GOMAXPROCS(0))},
 		indexed:       map[indexedKind]bool{},
 	}
 }
@@ -136,7 +137,8 @@ func (r *reconciler) start() error {
 		ReconciliationTimeout: 10 * time.Minute,
 		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](100*time.Millisecond, 30*time.Second),
 		NewQueue: func(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) queue {
-			return newFairQueue(name, concurrency, limiter)
+			r.queue = newFairQueue(name, concurrency, limiter)
+			return r.queue
 		},
 	})
 	if err != nil {

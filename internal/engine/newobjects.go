@@ -17,25 +17,25 @@ import (
 // newFor is the age up to which an object is new.
 const newFor = 30 * time.Second
 
-// isNew reports whether an object was created a moment ago. The copy of a move has the age of its original.
-func isNew(object client.Object, now time.Time) bool {
-	return object.GetDeletionTimestamp() == nil && now.Sub(lifecycle.Created(object).Time).Abs() < newFor
+// isNew reports whether an object was created a moment ago, or its cluster has just left the startQueue. The copy of a move has the age of its original.
+func (p *writePacer) isNew(object client.Object, now time.Time) bool {
+	return object.GetDeletionTimestamp() == nil && (now.Sub(lifecycle.Created(object).Time).Abs() < newFor || p.starts.isRecent(clusterKeyOf(object)))
 }
 
 // isStarting reports whether an object is new, and its status does not show it as ready yet.
-func isStarting(object client.Object, status map[string]any, now time.Time) bool {
+func (p *writePacer) isStarting(object client.Object, status map[string]any, now time.Time) bool {
 	for _, goal := range goalConditions {
 		if conditionStatus(status, goal) == metav1.ConditionTrue {
 			return false
 		}
 	}
-	return isNew(object, now)
+	return p.isNew(object, now)
 }
 
 // ownerAwaits reports whether a status is the first that shows a new part of a cluster as ready. Delays would add up from owner to owner.
-func ownerAwaits(object client.Object, before, after map[string]any, now time.Time) bool {
+func (p *writePacer) ownerAwaits(object client.Object, before, after map[string]any, now time.Time) bool {
 	_, isCluster := object.(*clusterv1.Cluster)
-	return !isCluster && isStarting(object, before, now) && !isStarting(object, after, now)
+	return !isCluster && p.isStarting(object, before, now) && !p.isStarting(object, after, now)
 }
 
 // clusterSteps remembers when the new objects of each cluster last advanced. While steps follow each other, a report of progress would
@@ -46,9 +46,10 @@ type clusterSteps struct {
 	cleaned time.Time
 }
 
-// record notes a step of an object, if that is new and belongs to a cluster.
-func (s *clusterSteps) record(object client.Object, now time.Time) {
-	if !isNew(object, now) || clusterKeyOf(object).Name == "" {
+// recordStep notes a step of an object, if that is new and belongs to a cluster.
+func (p *writePacer) recordStep(object client.Object, now time.Time) {
+	s := &p.steps
+	if !p.isNew(object, now) || clusterKeyOf(object).Name == "" {
 		return
 	}
 	s.mu.Lock()

@@ -49,7 +49,7 @@ func TestProgressWaitsWhileClusterAdvances(t *testing.T) {
 			began := env.now
 			for ; env.now.Sub(began) < time.Minute; env.now = env.now.Add(debounceMin) {
 				if sibling.CreationTimestamp.Time = env.now; env.now.Sub(began) <= test.steps {
-					env.reconciler.engine.pacer.steps.record(sibling, env.now)
+					env.reconciler.engine.pacer.recordStep(sibling, env.now)
 				}
 				result, writes := env.reconcile()
 				if len(writes) > 0 {
@@ -73,7 +73,7 @@ func TestUnknownConditionsWaitWhileClusterAdvances(t *testing.T) {
 			intent.Object["status"] = map[string]any{"conditions": []any{map[string]any{"type": "Healthy", "status": status}}}
 			return plan.New(plan.Act("Reporting", "", plan.Apply{Object: intent, Subresource: "status", Reason: "it has changed"}), clusterv1.MachineStatus{})
 		})
-		env.reconciler.engine.pacer.steps.record(machine, env.now)
+		env.reconciler.engine.pacer.recordStep(machine, env.now)
 		if result, writes := env.reconcile(); len(writes) > 0 || result.RequeueAfter != want {
 			t.Errorf("%s: the writes are %v, next reconcile after %s, want %s", status, writes, result.RequeueAfter, want)
 		}

@@ -28,8 +28,9 @@ type writePacer struct {
 	// average is the duration of recent writes, in nanoseconds.
 	average atomic.Int64
 	// next is the time of the next free slot, in nanoseconds since 1970.
-	next  atomic.Int64
-	steps clusterSteps
+	next   atomic.Int64
+	steps  clusterSteps
+	starts startQueue
 }
 
 // takeSlot returns the time of the next free slot and reserves it.

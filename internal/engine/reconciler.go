@@ -35,6 +35,7 @@ type reconciler struct {
 	log          logr.Logger
 	recorder     events.EventRecorder
 	watch        func(source.Source) error
+	queue        queue // nil in a Stepper
 	decide       func(context.Context, *reader, Key) (*decision, error)
 	// setAsideManager is the field manager of the condition SetAside.
 	setAsideManager string
@@ -151,7 +152,11 @@ func decide[Snapshot, Status any](ctx context.Context, r *reconciler, c Controll
 
 // reconcileKey observes, plans and applies once.
 func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Result, error) {
-	state := r.state(key)
+	cluster, waits := r.awaitsStart(ctx, key)
+	if waits {
+		return reconcile.Result{}, nil
+	}
+	pacer, state := &r.engine.pacer, r.state(key)
 	pending, err := r.notYetCached(ctx, state.pendingWrites)
 	if err != nil {
 		r.flushStatus(ctx, state)
@@ -160,13 +165,19 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 	state.pendingWrites, state.readOwner = pending, ownerProof{}
 	if len(pending) > 0 {
 		barrierWaits.WithLabelValues(r.name).Inc()
+		pacer.starts.plan(cluster)(pacer.progressDebounce())
 		// The pause grows with the age of the write.
 		age := r.engine.now().Sub(pending[0].sentAt)
 		return reconcile.Result{RequeueAfter: min(max(age/10, 10*time.Millisecond), time.Second)}, nil
 	}
 
 	reader := &reader{Reader: r.engine.cache, reconciler: r, key: key, now: r.engine.now(), failure: state.failure}
+	planned, busyFor := pacer.starts.plan(cluster), time.Duration(0)
 	decided, err := r.decide(ctx, reader, key)
+	if decided != nil && len(decided.actions) > 0 {
+		busyFor = pacer.progressDebounce()
+	}
+	planned(busyFor)
 	if err != nil {
 		r.countPlan(plan.Outcome{Kind: "Error", Reason: "ObserveFailed"})
 		r.flushStatus(ctx, state)

@@ -105,7 +105,7 @@ func (r *reconciler) event(object client.Object, eventType, reason, action, text
 func (r *reconciler) recordActions(decided *decision, applied []plan.Action) {
 	var texts []string
 	// It is no news that a new object creates the parts in its first spec.
-	first := decided.object.GetGeneration() == 1 && isNew(decided.object, r.engine.now())
+	first := decided.object.GetGeneration() == 1 && r.engine.pacer.isNew(decided.object, r.engine.now())
 	for _, action := range applied {
 		if _, creates := action.(plan.Create); creates && first {
 			continue

@@ -23,7 +23,7 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 	}
 	now := r.engine.now()
 	pacer, urgency := &r.engine.pacer, r.urgency(live, decided, state.failure != nil)
-	if shown, _ := live.Object["status"].(map[string]any); urgency >= debounced && isStarting(decided.object, shown, now) {
+	if shown, _ := live.Object["status"].(map[string]any); urgency >= debounced && r.engine.pacer.isStarting(decided.object, shown, now) {
 		if until := pacer.quietAt(decided.object); until.After(now) {
 			state.status.hold(decided.status, now, until)
 			return nil
@@ -37,7 +37,7 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 	if err == nil {
 		state.status.written(decided.status, now)
 		if urgency < debounced {
-			pacer.steps.record(decided.object, r.engine.now())
+			pacer.recordStep(decided.object, r.engine.now())
 		}
 	}
 	return err
@@ -84,7 +84,7 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 	switch {
 	case len(before) == 0 && (isPaused(after) || otherPause):
 		return debounced // a move writes the status of its copy in a moment, and no controller acts on it before
-	case r.hasArrived(decided, before, after) && ownerAwaits(decided.object, before, after, r.engine.now()):
+	case r.hasArrived(decided, before, after) && r.engine.pacer.ownerAwaits(decided.object, before, after, r.engine.now()):
 		return immediately
 	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), r.hasArrived(decided, before, after):
 		result = soon
@@ -109,7 +109,7 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 // exist, so its first status waits for them.
 func (r *reconciler) hasArrived(decided *decision, before, after map[string]any) bool {
 	machines := conditionStatus(after, clusterv1.MachinesReadyCondition)
-	early := len(before) == 0 && machines != "" && machines != metav1.ConditionTrue && isNew(decided.object, r.engine.now())
+	early := len(before) == 0 && machines != "" && machines != metav1.ConditionTrue && r.engine.pacer.isNew(decided.object, r.engine.now())
 	return decided.outcome.Kind == plan.Converged && goalsReached(after) && !early
 }
 
@@ -212,7 +212,7 @@ func (r *reconciler) debounceConditions(state *objectState, decided *decision) b
 	if len(updates) > 0 {
 		state.conditions = state.conditions.next(hashFields(updates), now, conditionsFactor*r.engine.pacer.debounce())
 		until := r.engine.pacer.quietAt(decided.object)
-		if until.After(state.conditions.due) && isNew(decided.object, now) && !slices.ContainsFunc(updates, isConclusive) {
+		if until.After(state.conditions.due) && r.engine.pacer.isNew(decided.object, now) && !slices.ContainsFunc(updates, isConclusive) {
 			state.conditions.due = until
 		}
 		if state.conditions.due.After(now) {
