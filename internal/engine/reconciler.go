@@ -165,19 +165,20 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 	state.pendingWrites, state.readOwner = pending, ownerProof{}
 	if len(pending) > 0 {
 		barrierWaits.WithLabelValues(r.name).Inc()
-		pacer.starts.plan(cluster)(pacer.progressDebounce())
+		pacer.starts.whileBusy(cluster, pacer.progressDebounce)
 		// The pause grows with the age of the write.
 		age := r.engine.now().Sub(pending[0].sentAt)
 		return reconcile.Result{RequeueAfter: min(max(age/10, 10*time.Millisecond), time.Second)}, nil
 	}
 
 	reader := &reader{Reader: r.engine.cache, reconciler: r, key: key, now: r.engine.now(), failure: state.failure}
-	planned, busyFor := pacer.starts.plan(cluster), time.Duration(0)
-	decided, err := r.decide(ctx, reader, key)
-	if decided != nil && len(decided.actions) > 0 {
-		busyFor = pacer.progressDebounce()
-	}
-	planned(busyFor)
+	var decided *decision
+	pacer.starts.whileBusy(cluster, func() time.Duration {
+		if decided, err = r.decide(ctx, reader, key); decided == nil || len(decided.actions) == 0 {
+			return 0
+		}
+		return pacer.progressDebounce()
+	})
 	if err != nil {
 		r.countPlan(plan.Outcome{Kind: "Error", Reason: "ObserveFailed"})
 		r.flushStatus(ctx, state)

@@ -3,6 +3,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
@@ -19,6 +21,8 @@ const (
 	startsPerProcessor = 4
 	startsRecheck      = 100 * time.Millisecond
 )
+
+var clusterGroupKind = clusterv1.GroupVersion.WithKind("Cluster").GroupKind()
 
 // startQueue limits the new clusters that advance at the same time. Hundreds at once would all finish last, and delay the watches and
 // probes of existing clusters. A cluster counts only while it keeps the controllers busy, and at most while it is new; see ADR 105.
@@ -78,35 +82,45 @@ func (q *startQueue) advance() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.order) > 0 && q.tryStart(q.order[0]) {
-		first, rest := q.order[0], q.order[1:]
-		for _, wake := range q.waiting[first] {
-			wake()
-		}
-		delete(q.waiting, first)
-		others := slices.DeleteFunc(slices.Clone(rest), func(key Key) bool { return key.Namespace == first.Namespace })
-		q.order = slices.Concat(others, slices.DeleteFunc(rest, func(key Key) bool { return key.Namespace != first.Namespace }))
+		first := q.order[0]
+		q.release(first)
+		others := slices.DeleteFunc(slices.Clone(q.order), func(key Key) bool { return key.Namespace == first.Namespace })
+		q.order = slices.Concat(others, slices.DeleteFunc(q.order, func(key Key) bool { return key.Namespace != first.Namespace }))
 	}
 	if len(q.order) > 0 {
 		time.AfterFunc(startsRecheck, q.advance)
 	}
 }
 
-// plan counts a cluster as busy until the result is called, and then for its argument.
-func (q *startQueue) plan(cluster Key) (done func(busyFor time.Duration)) {
+// whileBusy counts a cluster as busy during some work, and then for the time that it returns.
+func (q *startQueue) whileBusy(cluster Key, work func() time.Duration) {
 	q.mu.Lock()
-	defer q.mu.Unlock()
-	start := q.started[cluster]
-	if start == nil {
-		return func(time.Duration) {}
-	}
+	start, busyFor := cmp.Or(q.started[cluster], &clusterStart{}), time.Duration(0)
 	start.planning++
-	return func(busyFor time.Duration) {
+	q.mu.Unlock()
+	defer func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		if start.planning--; busyFor > 0 {
 			start.busyUntil = time.Now().Add(busyFor)
 		}
+	}()
+	busyFor = work()
+}
+
+// leave gives up the place of a cluster that is gone, or belongs to another process.
+func (q *startQueue) leave(cluster Key) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.release(cluster)
+}
+
+func (q *startQueue) release(cluster Key) {
+	for _, wake := range q.waiting[cluster] {
+		wake()
 	}
+	delete(q.waiting, cluster)
+	q.order = slices.DeleteFunc(q.order, func(key Key) bool { return key == cluster })
 }
 
 // isRecent reports whether a cluster started a moment ago.
@@ -119,14 +133,17 @@ func (q *startQueue) isRecent(cluster Key) bool {
 // awaitsStart returns an object's cluster, and whether the object must wait for its start. A Cluster with the finalizer has started.
 // Deletions and pauses never wait, because commands wait for them.
 func (r *reconciler) awaitsStart(ctx context.Context, key Key) (clusterKey Key, waits bool) {
-	if _, watched := r.engine.watched.Load(clusterv1.GroupVersion.WithKind("Cluster").GroupKind()); !watched || r.queue == nil || !r.watchedKinds[r.kind.GroupKind()] {
+	if _, watched := r.engine.watched.Load(clusterGroupKind); !watched || r.queue == nil || !r.watchedKinds[r.kind.GroupKind()] {
 		return Key{}, false
 	}
 	object, cluster := r.engine.newObject(r.kind), &clusterv1.Cluster{}
-	if r.engine.cache.Get(ctx, key, object, client.UnsafeDisableDeepCopy) != nil || r.engine.cache.Get(ctx, clusterKeyOf(object), cluster, client.UnsafeDisableDeepCopy) != nil {
+	if r.engine.cache.Get(ctx, key, object, client.UnsafeDisableDeepCopy) != nil {
 		return Key{}, false
 	}
-	clusterKey = clusterKeyOf(object)
+	clusterKey = Key{Namespace: key.Namespace, Name: cmp.Or(machines.SpecClusterName(object), clusterKeyOf(object).Name)}
+	if r.engine.cache.Get(ctx, clusterKey, cluster, client.UnsafeDisableDeepCopy) != nil {
+		return Key{}, false
+	}
 	paused, _ := lifecycle.Paused(cluster, object)
 	exempt := paused || slices.Contains(cluster.Finalizers, clusterv1.ClusterFinalizer) || cluster.DeletionTimestamp != nil || object.GetDeletionTimestamp() != nil
 	return clusterKey, !exempt && !r.engine.pacer.starts.admit(clusterKey, r.idOf(key), func() { addKey(r.queue, key, priorityDefault) })

@@ -17,12 +17,13 @@ import (
 func TestNamespacesTakeTurnsToStartClusters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, woken := newStartQueue(2), make(chan string, 10)
-		for i, name := range []string{"a1", "a2", "a3", "a4", "a5", "a3", "b1", "b2", "c1"} {
+		for i, name := range []string{"a1", "a2", "a3", "a4", "a5", "a3", "gone", "b1", "b2", "c1"} {
 			if got := q.admit(Key{Namespace: name[:1], Name: name}, reconcileID{}, func() { woken <- name }); got != (i < 2) {
 				t.Errorf("%s may start at once: %t", name, got)
 			}
 		}
-		for _, want := range []string{"a3 b1", "c1 a4", "b2 a5", ""} {
+		q.leave(Key{Namespace: "g", Name: "gone"})
+		for _, want := range []string{"gone a3 b1", "c1 a4", "b2 a5", ""} {
 			time.Sleep(progressFactor * debounceMin)
 			synctest.Wait()
 			var got []string
@@ -46,9 +47,10 @@ func TestClusterKeepsItsTurnWhileItIsBusy(t *testing.T) {
 			q, start, waited := newStartQueue(1), time.Now(), make(chan time.Duration, 1)
 			q.admit(subjectKey, reconcileID{}, nil)
 			q.admit(Key{Name: "next"}, reconcileID{}, func() { waited <- time.Since(start) })
-			done := q.plan(subjectKey)
-			time.Sleep(test.planning)
-			done(test.busyFor)
+			q.whileBusy(subjectKey, func() time.Duration {
+				time.Sleep(test.planning)
+				return test.busyFor
+			})
 			if got := <-waited; got != test.want {
 				t.Errorf("after a cluster that %s, the next one waited %s, want %s", name, got, test.want)
 			}

@@ -75,6 +75,9 @@ func (r *reconciler) state(key Key) *objectState {
 
 func (r *reconciler) forget(key Key) {
 	r.eventTimes.take(key)
+	if r.kind.GroupKind() == clusterGroupKind {
+		r.engine.pacer.starts.leave(key)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if state := r.states[key]; state != nil {

@@ -53,7 +53,8 @@ func (m *mover) await(
 		}
 		if waited >= deadline {
 			for _, j := range late {
-				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, obstacles(j)[0])
+				j.problem = refusef("after %s, %s; check that its controller runs and that a new Cluster has started, or allow more time with --timeout",
+					m.Patience, obstacles(j)[0])
 			}
 		}
 	}
