@@ -79,7 +79,7 @@ func (o Options) stop(ctx context.Context, managers ...Manager) error {
 		}
 	}
 	seen := renewals{}
-	return o.await(ctx, func() (first string, err error) {
+	return o.await(ctx, func(ctx context.Context) (first string, err error) {
 		// All leases are read each time, so that they expire together.
 		for _, m := range slices.Backward(managers) {
 			lease, err := o.heldLease(ctx, m, seen)
@@ -160,7 +160,7 @@ func (o Options) heldLease(ctx context.Context, m Manager, seen renewals) (pendi
 }
 
 func (o Options) awaitAvailable(ctx context.Context, managers ...Manager) error {
-	return o.await(ctx, func() (string, error) {
+	return o.await(ctx, func(ctx context.Context) (string, error) {
 		for _, m := range managers {
 			deployment := &appsv1.Deployment{}
 			if err := o.Client.Get(ctx, m.key(), deployment); err != nil {

@@ -42,9 +42,9 @@ var (
 var heldKinds = []schema.GroupVersionKind{healthCheckKind, setKind, deploymentKind, poolKind, controlPlaneKind, clusterKind}
 
 // editAll patches the objects for which edit returns a change. It waits while the server refuses some, because of a
-// conflict or a webhook that is starting; the others are changed meanwhile.
+// conflict or a webhook that is starting; the others are changed meanwhile. A large fleet needs more than the time of one check.
 func (o Options) editAll(ctx context.Context, edit func(*unstructured.Unstructured) map[string]any, kinds ...schema.GroupVersionKind) error {
-	return o.await(ctx, func() (pending string, err error) {
+	return o.await(ctx, func(context.Context) (pending string, err error) {
 		for _, kind := range kinds {
 			objects, err := list(ctx, o.Client, kind)
 			if err != nil {

@@ -41,12 +41,12 @@ type Options struct {
 }
 
 // await repeats a check until it names nothing that is pending.
-func (o Options) await(ctx context.Context, check func() (pending string, err error)) error {
+func (o Options) await(ctx context.Context, check func(context.Context) (pending string, err error)) error {
 	const quiet = 3 * time.Second // shorter waits are normal, and their causes would only alarm
 	return operations.Wait{
 		Limit: o.Patience, Interval: o.interval, Quiet: quiet, Report: func(pending string) { o.Progress("Waiting: " + pending) },
 		Late: func(pending string) error { return fmt.Errorf("after %s, %s", o.Patience, pending) },
-	}.Until(ctx, func(context.Context) (string, error) { return check() })
+	}.Until(ctx, check)
 }
 
 // step is a part of Adopt or Undo.

@@ -132,7 +132,7 @@ func (o Options) restoreAPI(ctx context.Context, r *record) error {
 
 // awaitAllowed repeats a forbidden write, because the API server enforces a policy for a moment after its deletion.
 func (o Options) awaitAllowed(ctx context.Context, write func() error) error {
-	return o.await(ctx, func() (string, error) {
+	return o.await(ctx, func(context.Context) (string, error) {
 		err := write()
 		if apierrors.IsForbidden(err) {
 			return "the API server refuses a change: " + operations.InnermostText(err), nil

@@ -130,7 +130,7 @@ func (o Options) checkNodes(ctx context.Context, controlPlanesOnly bool) ([]core
 
 // awaitControlPlane returns the tree when no machine of the control plane is changing, and nothing else is pending.
 func (o Options) awaitControlPlane(ctx context.Context, pending func(clustertree.Tree) string) (tree clustertree.Tree, err error) {
-	err = o.await(ctx, func() (string, error) {
+	err = o.await(ctx, func(ctx context.Context) (string, error) {
 		if tree, err = o.readTree(ctx); err != nil {
 			return "", err
 		}

@@ -79,7 +79,7 @@ func (o Options) startControllers(ctx context.Context, p provider) error {
 	if err := o.Install(ctx, disabledFor(p), append(protection.OwnClusterObjects(o.Key.Namespace, o.Key.Name), objects...)); err != nil {
 		return err
 	}
-	return o.await(ctx, func() (string, error) { return o.pendingPod(ctx, p.image().name) })
+	return o.await(ctx, func(ctx context.Context) (string, error) { return o.pendingPod(ctx, p.image().name) })
 }
 
 func (o Options) adaptPod(pod *corev1.PodSpec, p provider) {

@@ -27,7 +27,7 @@ import (
 
 // awaitTurn waits for the operations that go before a pivot.
 func (o Options) awaitTurn(ctx context.Context) error {
-	err := o.await(ctx, func() (string, error) {
+	err := o.await(ctx, func(ctx context.Context) (string, error) {
 		tree, err := o.readTree(ctx)
 		if err != nil {
 			return "", err

@@ -57,12 +57,12 @@ type Options struct {
 const statusDelay = 30 * time.Second
 
 // await repeats a check until it names nothing that is pending.
-func (o Options) await(ctx context.Context, check func() (pending string, err error)) error {
+func (o Options) await(ctx context.Context, check func(context.Context) (pending string, err error)) error {
 	if o.DryRun {
 		o.Patience = min(o.Patience, statusDelay)
 	}
 	return operations.Wait{
 		Limit: o.Patience, Interval: time.Second, Report: o.Detail,
 		Late: func(pending string) error { return fmt.Errorf("%s; repeat the command when that is resolved", pending) },
-	}.Until(ctx, func(context.Context) (string, error) { return check() })
+	}.Until(ctx, check)
 }
