@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
 // KeysWhere fills a list and returns the keys of its objects that match. Functions that map an event
@@ -24,4 +26,12 @@ func KeysWhere[T client.Object](ctx context.Context, reader client.Reader, list 
 		return nil
 	})
 	return keys
+}
+
+// ClusterOfHost maps a Host to the Cluster that has claimed it.
+func ClusterOfHost(_ context.Context, _ Reader, host client.Object) []Key {
+	if claim := host.(*hostsv1.Host).Spec.Claim; claim != nil && claim.Cluster != "" {
+		return []Key{{Namespace: host.GetNamespace(), Name: claim.Cluster}}
+	}
+	return nil
 }

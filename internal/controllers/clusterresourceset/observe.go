@@ -24,6 +24,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -124,7 +125,7 @@ func observePending(ctx context.Context, reader engine.Reader, snapshot *Binding
 		}
 	}
 	state := newBindingState(*snapshot)
-	if len(state.pending) == 0 || dataIsReplaced(snapshot.Cluster) {
+	if len(state.pending) == 0 || restore.ReplacesData(snapshot.Cluster) {
 		return nil
 	}
 	workloads := reader.Workloads()

@@ -12,6 +12,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -68,7 +69,7 @@ func decideBinding(s bindingState) plan.Decision {
 	if actions := forgetUndone(s); len(actions) > 0 {
 		return plan.Act("RecordingRestore", "", actions...)
 	}
-	if len(s.pending) > 0 && dataIsReplaced(s.Cluster) {
+	if len(s.pending) > 0 && restore.ReplacesData(s.Cluster) {
 		return plan.Wait(clusterv1.RestoringEtcdReason, "resources are applied when the restored API answers")
 	}
 	if len(s.pending) > 0 && s.ConnectionError != "" {

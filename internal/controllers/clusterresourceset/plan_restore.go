@@ -6,7 +6,6 @@ import (
 	"time"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -18,16 +17,9 @@ const applyDuration = 30 * time.Second
 // again, and users have arranged the cluster's objects since.
 const restoreGrace = 10 * time.Minute
 
-// dataIsReplaced reports whether a write could still reach the etcd that a restore replaces. That ends before the restore waits for the
-// Nodes, which may need the Pod network of a set.
-func dataIsReplaced(cluster *clusterv1.Cluster) bool {
-	last, err := restore.RecordOf(cluster)
-	return err != nil || last != nil && !last.Step.After(restore.Starting)
-}
-
 // forgetUndone records the resources that the restored data may lack as not applied.
 func forgetUndone(s bindingState) []plan.Action {
-	last, _ := restore.RecordOf(s.Cluster) // dataIsReplaced covers the error
+	last, _ := restore.RecordOf(s.Cluster) // restore.ReplacesData covers the error
 	if last == nil || last.Step == restore.Done && s.Now.Sub(last.Since) > restoreGrace {
 		return nil
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 )
 
 func nodesOf(pods []corev1.Pod) (names []string) {
@@ -26,7 +28,7 @@ func nodesOf(pods []corev1.Pod) (names []string) {
 func choiceOfNodes(s Snapshot, crowded string) string {
 	spec := s.Set.Spec.Template.Spec
 	at := slices.IndexFunc(s.Nodes, func(node corev1.Node) bool { return node.Name == crowded })
-	if at < 0 || s.Nodes[at].Spec.Unschedulable && isReady(s.Nodes[at]) {
+	if at < 0 || s.Nodes[at].Spec.Unschedulable && conditions.NodeReady(&s.Nodes[at]) {
 		return ""
 	}
 	_, present := untolerated(spec, s.Nodes[at])
@@ -34,8 +36,8 @@ func choiceOfNodes(s Snapshot, crowded string) string {
 	for _, node := range s.Nodes {
 		// PreferNoSchedule outweighs the anti-affinity.
 		hard, soft := untolerated(spec, node)
-		if node.Name != crowded && isReady(node) && !node.Spec.Unschedulable && hard == 0 && (soft <= present || !isReady(s.Nodes[at])) &&
-			labels.SelectorFromSet(spec.NodeSelector).Matches(labels.Set(node.Labels)) {
+		if node.Name != crowded && conditions.NodeReady(&node) && !node.Spec.Unschedulable && hard == 0 &&
+			(soft <= present || !conditions.NodeReady(&s.Nodes[at])) && labels.SelectorFromSet(spec.NodeSelector).Matches(labels.Set(node.Labels)) {
 			names = append(names, node.Name+" "+node.Status.NodeInfo.BootID)
 		}
 	}
@@ -43,12 +45,6 @@ func choiceOfNodes(s Snapshot, crowded string) string {
 		return ""
 	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, names)))
-}
-
-func isReady(node corev1.Node) bool {
-	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
 }
 
 // untolerated counts the taints that exclude a Node, and the taints that only lower its score.

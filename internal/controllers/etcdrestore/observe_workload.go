@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -73,7 +74,7 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s state) (Worklo
 	}
 	workload := Workload{Nodes: nodes.Items, Old: !s.running.HasWritten(nodes.ResourceVersion)}
 	for i := range cached.Items {
-		if isReady(&cached.Items[i]) {
+		if conditions.NodeReady(&cached.Items[i]) {
 			workload.ReadyInCache = append(workload.ReadyInCache, cached.Items[i].Name)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -119,7 +120,7 @@ func awaitNodes(s state) plan.Decision {
 // hasReturned requires a heartbeat, because the restored data also shows Nodes as Ready that have failed since. A rollout would count them
 // as available, and delete a Machine that runs.
 func hasReturned(workload Workload, node *corev1.Node) bool {
-	return isReady(node) && slices.Contains(workload.ReadyInCache, node.Name) && slices.Contains(workload.Alive, node.Name)
+	return conditions.NodeReady(node) && slices.Contains(workload.ReadyInCache, node.Name) && slices.Contains(workload.Alive, node.Name)
 }
 
 // markControlPlane repeats the last step of kubeadm for a Node that has registered again. It returns nil if there is nothing to do.
@@ -147,10 +148,4 @@ func markControlPlane(s state, node *corev1.Node) plan.Action {
 		{Op: "add", Path: "/metadata/labels", Value: labels},
 		{Op: "add", Path: "/spec/taints", Value: taints},
 	}}
-}
-
-func isReady(node *corev1.Node) bool {
-	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -68,7 +69,7 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		return s, err
 	}
 	record, invalid := charts.RecordOf(release)
-	if paused, _ := s.paused(); paused || invalid != nil || s.clusterGone() || !initialized(s.Cluster) || dataIsReplaced(s.Cluster) {
+	if paused, _ := s.paused(); paused || invalid != nil || s.clusterGone() || !initialized(s.Cluster) || restore.ReplacesData(s.Cluster) {
 		return s, nil
 	}
 	get := func(key engine.Key, into plan.Object) error { return reader.APIReader().Get(ctx, key, into) }

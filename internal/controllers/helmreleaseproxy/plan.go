@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -77,7 +78,7 @@ func decide(s Snapshot) plan.Decision {
 func planRunning(s Snapshot) plan.Decision {
 	abandoned := s.Release.DeletionTimestamp != nil && s.Job.Verb == charts.Uninstall && !losses.Allowed(s.loss())
 	switch {
-	case s.clusterGone(), abandoned, dataIsReplaced(s.Cluster), precedence.Running(s.Cluster).Has(precedence.Move):
+	case s.clusterGone(), abandoned, restore.ReplacesData(s.Cluster), precedence.Running(s.Cluster).Has(precedence.Move):
 		return plan.Act(helmv1.HelmReleasePendingReason, "",
 			plan.Operate{System: charts.System, Operation: newRun(s, charts.Cancel), Reason: "a deletion, a move or a restore comes first"})
 	case !s.Job.Of(newRun(s, s.Job.Verb)):
@@ -90,7 +91,7 @@ func planRunning(s Snapshot) plan.Decision {
 
 func waitForCluster(s Snapshot) plan.Decision {
 	switch {
-	case dataIsReplaced(s.Cluster):
+	case restore.ReplacesData(s.Cluster):
 		return plan.Wait(clusterv1.RestoringEtcdReason, "etcd of Cluster "+s.Cluster.Name+" is being restored")
 	case !initialized(s.Cluster):
 		return plan.Wait(helmv1.PreparingToHelmInstallReason, "waiting for the control plane of Cluster "+s.Cluster.Name)

@@ -29,14 +29,8 @@ func initialized(cluster *clusterv1.Cluster) bool {
 	return ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false)
 }
 
-// dataIsReplaced ends before a restore waits for the Nodes, which may need the Pod network of a chart.
-func dataIsReplaced(cluster *clusterv1.Cluster) bool {
-	last, err := restore.RecordOf(cluster)
-	return err != nil || last != nil && !last.Step.After(restore.Starting)
-}
-
 func lastRestore(cluster *clusterv1.Cluster) int64 {
-	if last, _ := restore.RecordOf(cluster); last != nil { // dataIsReplaced covers the error
+	if last, _ := restore.RecordOf(cluster); last != nil { // restore.ReplacesData covers the error
 		return last.ID
 	}
 	return 0

@@ -32,7 +32,7 @@ func Controller(nodes Nodes) engine.Controller[Snapshot, Status] {
 			engine.For(&clusterv1.Cluster{}).WhenChanged(watchedClusterFields),
 			engine.Watches(&clusterv1.Machine{}, busyCluster),
 			engine.Watches(&clusterv1.MachineDeployment{}, busyCluster),
-			engine.Watches(&hostsv1.Host{}, clusterOfHost),
+			engine.Watches(&hostsv1.Host{}, engine.ClusterOfHost),
 			gates.Input(nil),
 			engine.ReadsUncached(&corev1.Secret{}),
 		},
@@ -77,13 +77,6 @@ func busyCluster(ctx context.Context, reader engine.Reader, object client.Object
 	}
 	if cluster := (&clusterv1.Cluster{}); reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) == nil && hostcare.RunOf(cluster).Active() {
 		return []engine.Key{key}
-	}
-	return nil
-}
-
-func clusterOfHost(_ context.Context, _ engine.Reader, host client.Object) []engine.Key {
-	if claim := host.(*hostsv1.Host).Spec.Claim; claim != nil && claim.Cluster != "" {
-		return []engine.Key{{Namespace: host.GetNamespace(), Name: claim.Cluster}}
 	}
 	return nil
 }

@@ -157,20 +157,14 @@ func notBack(m member) string {
 		return "not running yet: " + m.Report.Value.Starting
 	case !m.Node.OK():
 		return m.Node.Err
-	case !isReady(m.Node.Value):
+	case !conditions.NodeReady(m.Node.Value):
 		return fmt.Sprintf("Node %s is not Ready", m.Status.NodeRef.Name)
 	}
 	return ""
 }
 
-func isReady(node *corev1.Node) bool {
-	return node != nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
-}
-
 // isInService reads the Node too, because the conditions of the Machine may be from before its drain.
 func isInService(m member) bool {
-	return isReady(m.Node.Value) && m.Node.Value.Annotations[inplace.CordonAnnotation] == "" &&
+	return conditions.NodeReady(m.Node.Value) && m.Node.Value.Annotations[inplace.CordonAnnotation] == "" &&
 		conditions.HasStatus(m.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionTrue)
 }

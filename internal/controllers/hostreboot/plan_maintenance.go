@@ -6,6 +6,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -50,7 +51,7 @@ func maintain(s state, m member) plan.Decision {
 		return m.wait()
 	case s.permissionExpired(m):
 		return s.advance(m, hostcare.HandingOver, "its permission has expired")
-	case record.Outage, !m.Report.OK() && m.Node.OK() && !isReady(m.Node.Value): // no other host could take its clients, or it has none
+	case record.Outage, !m.Report.OK() && m.Node.OK() && !conditions.NodeReady(m.Node.Value): // no other host could take its clients, or it has none
 		return s.advance(m, hostcare.Away, ready)
 	case !m.Report.OK():
 		return hostcare.Stay(m, m.Report.Err)

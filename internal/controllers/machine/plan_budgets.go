@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -84,7 +85,7 @@ func (b *budgetState) reserve(pod *corev1.Pod) *evictionBlock {
 	budget := b.budget
 	name := budget.Namespace + "/" + budget.Name
 	status := budget.Status
-	if !podReady(pod) {
+	if !conditions.PodReady(pod) {
 		policy := budget.Spec.UnhealthyPodEvictionPolicy
 		if policy != nil && *policy == policyv1.AlwaysAllow || status.DesiredHealthy > 0 && status.CurrentHealthy >= status.DesiredHealthy {
 			return nil
@@ -111,10 +112,4 @@ func (b *budgetState) reserve(pod *corev1.Pod) *evictionBlock {
 	}
 	return &evictionBlock{message: fmt.Sprintf(phraseBudget+" %s and has %d: repair its Pods, or relax it",
 		budget.Name, plan.Pluralize(int(status.DesiredHealthy), "healthy Pod", "healthy Pods"), status.CurrentHealthy)}
-}
-
-func podReady(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -39,5 +40,5 @@ func syncedAnnotations(deployment *clusterv1.MachineDeployment, set *clusterv1.M
 	if after, err := time.Parse(time.RFC3339, own[machines.RolloutAfterAnnotation]); err == nil && !lifecycle.Created(set).Time.Before(after) {
 		delete(own, machines.RolloutAfterAnnotation) // only a slow clock needs it
 	}
-	return mergeLabels(inheritedAnnotations(deployment), own)
+	return labels.Merge(inheritedAnnotations(deployment), own)
 }

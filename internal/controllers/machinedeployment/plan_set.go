@@ -4,7 +4,6 @@ package machinedeployment
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -24,13 +24,13 @@ import (
 func newMachineSet(s state) *unstructured.Unstructured {
 	hash := setHash(s)
 	selector := s.Deployment.Spec.Selector.DeepCopy()
-	selector.MatchLabels = mergeLabels(selector.MatchLabels, map[string]string{clusterv1.MachineDeploymentUniqueLabel: hash})
+	selector.MatchLabels = labels.Merge(selector.MatchLabels, map[string]string{clusterv1.MachineDeploymentUniqueLabel: hash})
 	template := machineTemplate(s.Snapshot, *selector)
 	rollout := s.rollout
 	rollout.New = len(rollout.MachineSets)
 	rollout.MachineSets = append(slices.Clone(rollout.MachineSets), machines.MachineSetState{})
 	replicas := int32(machines.NextRolloutStep(rollout).Replicas[rollout.New])
-	annotations := mergeLabels(inheritedAnnotations(s.Deployment), setAnnotations(s, highestRevision(s.Sets)+1))
+	annotations := labels.Merge(inheritedAnnotations(s.Deployment), setAnnotations(s, highestRevision(s.Sets)+1))
 	annotations[clusterv1.DisableMachineCreateAnnotation] = "false"
 	if after, due := machines.RolloutDue(s.Deployment, s.Now); due {
 		annotations[machines.RolloutAfterAnnotation] = after.UTC().Format(time.RFC3339)
@@ -97,16 +97,9 @@ func machineTemplate(s Snapshot, selector metav1.LabelSelector) *clusterv1.Machi
 }
 
 func setLabels(s Snapshot, selector metav1.LabelSelector) map[string]string {
-	return mergeLabels(mergeLabels(s.Deployment.Spec.Template.Labels, map[string]string{
+	return labels.Merge(labels.Merge(s.Deployment.Spec.Template.Labels, map[string]string{
 		clusterv1.ClusterNameLabel: s.Cluster.Name, clusterv1.MachineDeploymentNameLabel: machines.LabelValue(s.Deployment.Name),
 	}), selector.MatchLabels)
-}
-
-func mergeLabels(base, override map[string]string) map[string]string {
-	merged := make(map[string]string, len(base)+len(override))
-	maps.Copy(merged, base)
-	maps.Copy(merged, override)
-	return merged
 }
 
 // deletionOrder includes the default, because the server stores it in a MachineSet too; see plan.SyncFields.

@@ -38,7 +38,7 @@ func Controller(nodes Nodes, withHosts bool) engine.Controller[Snapshot, Status]
 		engine.Watches(&clusterv1.MachineHealthCheck{}, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }),
 	}
 	if withHosts {
-		inputs = append(inputs, engine.Watches(&hostsv1.Host{}, clusterOfHost))
+		inputs = append(inputs, engine.Watches(&hostsv1.Host{}, engine.ClusterOfHost))
 	}
 	return engine.Controller[Snapshot, Status]{
 		Name: name, Kind: clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind), Inputs: inputs,
@@ -77,11 +77,4 @@ func watchedMachineFields(object client.Object) string {
 	}
 	return fmt.Sprint(m.Generation, m.Annotations, failing(m.Machine) == nil, m.hasEtcd(), machines.ServesAPI(m.Machine),
 		m.has(controlplanev1.APIServerPodHealthyCondition))
-}
-
-func clusterOfHost(_ context.Context, _ engine.Reader, host client.Object) []engine.Key {
-	if claim := host.(*hostsv1.Host).Spec.Claim; claim != nil && claim.Cluster != "" {
-		return []engine.Key{{Namespace: host.GetNamespace(), Name: claim.Cluster}}
-	}
-	return nil
 }

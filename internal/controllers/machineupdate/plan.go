@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/precedence"
@@ -55,7 +56,7 @@ func decide(s state) plan.Decision {
 	switch step := s.record.Step; {
 	case step == inplace.Unknown:
 		return inplace.Resolve(s.Machine, s.Now)
-	case awaitsRecovery(s.record) && !isReady(s.Workload.Value.Node) && s.age < recoveryTimeout:
+	case awaitsRecovery(s.record) && !conditions.NodeReady(s.Workload.Value.Node) && s.age < recoveryTimeout:
 		return s.stay("waiting for its Node to be Ready") // health checks would count the time of the update against it
 	case step == inplace.CleaningUp:
 		return cleanUp(s)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -44,7 +45,7 @@ func unverified(s state) string {
 		version = "" // a custom image may always have had another one
 	}
 	switch {
-	case !isReady(node):
+	case !conditions.NodeReady(node):
 		return fmt.Sprintf("Node %s is not Ready", s.Machine.Status.NodeRef.Name)
 	case !hasVersion(node.Status.NodeInfo.KubeletVersion, version):
 		return fmt.Sprintf("Node %s does not report version %s", node.Name, version)
@@ -56,7 +57,7 @@ func unverified(s state) string {
 		at := slices.IndexFunc(pods, func(pod corev1.Pod) bool { return pod.Name == name })
 		switch {
 		case at < 0 && component == "etcd": // external; the control plane checks the members of a stacked one
-		case at < 0 || !slices.ContainsFunc(pods[at].Status.Conditions, isPodReady):
+		case at < 0 || !conditions.PodReady(&pods[at]):
 			return fmt.Sprintf("Pod %s is not Ready", name)
 		case component != "etcd" && version != "" && !slices.ContainsFunc(pods[at].Spec.Containers, runs(version)):
 			return fmt.Sprintf("Pod %s does not run version %s", name, version)
@@ -76,14 +77,4 @@ func runs(version string) func(corev1.Container) bool {
 func hasVersion(reported, version string) bool {
 	suffix, found := strings.CutPrefix(reported, version)
 	return version == "" || found && (suffix == "" || strings.ContainsAny(suffix[:1], "-+_"))
-}
-
-func isPodReady(c corev1.PodCondition) bool {
-	return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-}
-
-func isReady(node *corev1.Node) bool {
-	return node != nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
@@ -59,7 +60,7 @@ func followNode(s state) plan.Decision {
 	problem := cmp.Or(s.record.Problem, progress.Problem, "the node reports no cause")
 	start := operate(inplace.Start{Attempt: s.attempt, Irreversible: s.record.Irreversible}, "to update "+s.record.Fields)
 	switch {
-	case !s.Progress.OK() && s.expired() && s.Workload.OK() && !isReady(s.Workload.Value.Node):
+	case !s.Progress.OK() && s.expired() && s.Workload.OK() && !conditions.NodeReady(s.Workload.Value.Node):
 		return s.fail(s.timedOut(s.Progress.Err), true)
 	case !s.Progress.OK():
 		return withoutEvidence(s, s.Progress.Err)

@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
@@ -121,10 +122,7 @@ func (s *state) liveClaim(v volumetasks.Volume) *corev1.PersistentVolumeClaim {
 }
 
 func (s *state) isReady(name string) bool {
-	node := named(s.live.Nodes, name)
-	return node != nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
+	return conditions.NodeReady(named(s.live.Nodes, name))
 }
 
 func (s *state) placeOf(machine *clusterv1.Machine) volumetasks.Place {
@@ -142,9 +140,7 @@ func hasEnded(pod *corev1.Pod) bool {
 func isPlaced(pod *corev1.Pod) bool { return pod.Spec.NodeName != "" }
 
 func serves(pod *corev1.Pod) bool {
-	return pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
+	return pod.DeletionTimestamp == nil && conditions.PodReady(pod)
 }
 
 func where(pods []*corev1.Pod, matches func(*corev1.Pod) bool) []*corev1.Pod {

@@ -4,12 +4,13 @@ package workload
 
 import (
 	"context"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 )
 
 // watchStaticPods reports each Pod of the control plane that stops being ready. Its Node stays Ready, and a settled control plane is read
@@ -28,7 +29,7 @@ func (l *link) watchStaticPods(failed func()) {
 		return watch.Filter(events, func(event watch.Event) (watch.Event, bool) {
 			switch pod, ok := event.Object.(*corev1.Pod); {
 			case !ok:
-			case event.Type != watch.Deleted && slices.ContainsFunc(pod.Status.Conditions, isPodReady):
+			case event.Type != watch.Deleted && conditions.PodReady(pod):
 				ready[pod.Name] = true
 			case ready[pod.Name]:
 				delete(ready, pod.Name)
@@ -38,8 +39,4 @@ func (l *link) watchStaticPods(failed func()) {
 		}), nil
 	}
 	watchAddons(l.running, start, nil, func() {})
-}
-
-func isPodReady(condition corev1.PodCondition) bool {
-	return condition.Type == corev1.PodReady && condition.Status == corev1.ConditionTrue
 }

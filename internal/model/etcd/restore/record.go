@@ -184,3 +184,10 @@ const KeySecretType = "slipway.dev/etcd-restore"
 
 // KeySecretName returns the name of that Secret.
 func KeySecretName(cluster string) string { return cluster + "-etcd-restore" }
+
+// ReplacesData reports whether a write could still reach the etcd that a restore replaces. That ends before the restore waits for the
+// Nodes, which may need the Pod network of a ClusterResourceSet or a chart.
+func ReplacesData(cluster *clusterv1.Cluster) bool {
+	last, err := RecordOf(cluster)
+	return err != nil || last != nil && !last.Step.After(Starting)
+}

@@ -5,11 +5,11 @@ package contract
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	kubelabels "k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -238,7 +238,7 @@ func FromTemplate(template *Object, clone CloneOptions) (*unstructured.Unstructu
 	}
 	labels, _, _ := unstructured.NestedStringMap(template.Object, "spec", "template", "metadata", "labels")
 	annotations, _, _ := unstructured.NestedStringMap(template.Object, "spec", "template", "metadata", "annotations")
-	labels, annotations = mergeMaps(labels, clone.Labels), mergeMaps(annotations, clone.Annotations)
+	labels, annotations = kubelabels.Merge(labels, clone.Labels), kubelabels.Merge(annotations, clone.Annotations)
 	annotations["cluster.x-k8s.io/cloned-from-name"] = template.GetName()
 	annotations["cluster.x-k8s.io/cloned-from-groupkind"] = kind.GroupKind().String()
 	if clone.TemplateRevision != "" {
@@ -266,11 +266,4 @@ func trimTemplateSuffix(kind schema.GroupVersionKind) (schema.GroupVersionKind, 
 	}
 	kind.Kind = kind.Kind[:len(kind.Kind)-len(suffix)]
 	return kind, true
-}
-
-func mergeMaps(base, over map[string]string) map[string]string {
-	out := make(map[string]string, len(base)+len(over))
-	maps.Copy(out, base)
-	maps.Copy(out, over)
-	return out
 }
