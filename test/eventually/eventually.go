@@ -15,13 +15,13 @@ const Limit = 5 * time.Minute
 func NoProblem(t testing.TB, goal string, problem func() string) {
 	t.Helper()
 	began := time.Now()
-	for last := problem(); last != ""; last = problem() {
+	for attempt, last := began, problem(); last != ""; attempt, last = time.Now(), problem() {
 		waited := time.Since(began)
 		if waited > Limit {
 			t.Fatalf("timeout after %s: %s: %s", Limit, goal, last)
 		}
 		// Short waits end promptly, and long ones leave the processors to the work that they wait for.
-		time.Sleep(min(2*time.Millisecond+waited/8, 250*time.Millisecond))
+		time.Sleep(min(2*time.Millisecond+waited/8, max(250*time.Millisecond, 4*time.Since(attempt)), 2*time.Second))
 	}
 }
 

@@ -84,7 +84,7 @@ func TestRunawayIsStopped(t *testing.T) {
 				return ""
 			}
 		}
-		return fmt.Sprintf("no event reports it; %d Machines exist", len(f.listMachines()))
+		return "no event reports it"
 	})
 	if machines := len(f.listMachines()); machines != limit {
 		t.Errorf("%d Machines exist, want %d", machines, limit)

@@ -78,6 +78,7 @@ func build(root, folder, program string) error {
 	}
 	compile := exec.Command("go", "build", "-overlay", overlayFile, "-ldflags", "-s -w", "-o", program, "./test/simulation/run")
 	compile.Dir, compile.Stdout, compile.Stderr = root, os.Stderr, os.Stderr
+	compile.Env = append([]string{"GOGC=400"}, os.Environ()...) // as for the other builds of the Makefile
 	if err := compile.Run(); err != nil {
 		return fmt.Errorf("build the controllers with mutants: %w", err)
 	}
