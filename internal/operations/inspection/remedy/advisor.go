@@ -236,7 +236,10 @@ func (Advisor) forProvider(diagnosis.Problem) []Suggestion {
 }
 
 func (Advisor) forSilentProvider(diagnosis.Problem) []Suggestion {
-	return []Suggestion{advice("many new clusters start in turns; if this lasts, check that its provider runs and is not switched off with --disable:"), run("slipway provider list"), run("slipway status")}
+	return []Suggestion{
+		advice("many new clusters start in turns; if this lasts, check that its provider runs and is not switched off with --disable:"),
+		run("slipway provider list"), run("slipway status"),
+	}
 }
 
 func (a Advisor) forTerminalFailure(cause diagnosis.Problem) []Suggestion {
