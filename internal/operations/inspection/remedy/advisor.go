@@ -235,11 +235,12 @@ func (Advisor) forProvider(diagnosis.Problem) []Suggestion {
 	return []Suggestion{advice("check the providers:"), run("slipway provider list")}
 }
 
-func (Advisor) forSilentProvider(diagnosis.Problem) []Suggestion {
-	return []Suggestion{
-		advice("many new clusters start in turns; if this lasts, check that its provider runs and is not switched off with --disable:"),
-		run("slipway provider list"), run("slipway status"),
+func (a Advisor) forSilentProvider(diagnosis.Problem) []Suggestion {
+	text := "check that its provider runs and is not switched off with --disable:"
+	if len(a.Tree.Machines) == 0 {
+		text = "unless it waits for its turn among many new clusters, " + text
 	}
+	return []Suggestion{advice(text), run("slipway provider list"), run("slipway status")}
 }
 
 func (a Advisor) forTerminalFailure(cause diagnosis.Problem) []Suggestion {
