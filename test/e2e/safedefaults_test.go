@@ -9,14 +9,19 @@ import (
 
 const storedSecret = `cd /etc/kubernetes/pki/etcd
 etcdctl --command-timeout=1m --cacert=ca.crt --cert=healthcheck-client.crt --key=healthcheck-client.key get /registry/secrets/default/safe |
-  grep -ao 'k8s:enc:secretbox:v1:slipway'
-grep '"name":"safe"' /var/log/slipway-audit/audit.log`
+  grep -ao 'k8s:enc:secretbox:v1:slipway'`
 
-// testSafeDefaults needs a cluster of create cluster with one control plane.
+// testSafeDefaults needs a cluster of create cluster or of a built-in class.
 func (w *workloadCluster) testSafeDefaults(t *testing.T) {
-	node := w.nodes(t)[0].Name
 	w.mustKubectl(t, "", "create", "secret", "generic", "safe", "--from-literal=password=hunter2")
-	w.expectOnNode(t, node, storedSecret, "secretbox", `"level":"Metadata"`)
+	var audited string // only the API server that got the request has it in its log
+	for _, node := range w.nodes(t) {
+		if isControlPlaneNode(node) {
+			w.expectOnNode(t, node.Name, storedSecret, "secretbox")
+			audited += w.mustExec(t, node.Name, `sed -n '/"name":"safe"/p' /var/log/slipway-audit/audit.log`)
+		}
+	}
+	expectParts(t, audited, `"level":"Metadata"`)
 	if got := w.kubectl("", "get", "--raw", "/debug/pprof/cmdline"); !strings.Contains(got.stderr, "NotFound") {
 		t.Errorf("the API server has profiling: %s", got)
 	}
