@@ -129,7 +129,8 @@ e2e: images checks ## run the stories on containers, or any test or step (RUN=Te
 soak: RUN = TestSoak
 soak: export SLIPWAY_E2E_SEED = $(SEED)
 soak: export SLIPWAY_E2E_STEPS = $(STEPS)
-soak: prometheus e2e ## take an application on hosts through operations and faults (SEED=3, or STEPS='worker power@first')
+soak: export SLIPWAY_E2E_CREATE = $(CREATE)
+soak: prometheus e2e ## take an application on hosts through operations and faults (SEED=3, or STEPS='worker power@first'; CREATE=flags)
 prometheus:
 	@hack/prerequisites prometheus
 

@@ -106,11 +106,19 @@ shards:
   - name: known outages
     run: make soak STEPS='power@first etcd-database@db rules@last certificate-name maintain@db stop-kubelet@last worker replace@db'
     tests: [test/e2e TestSoak]
-- {name: soak-1, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=1, tests: [test/e2e TestSoak]}]}
+- name: soak-flags
+  prepare: make images from-images
+  steps:
+  - name: operations
+    run: make soak CREATE=flags STEPS='upgrade worker certificate-name power@first no-network settings no-load-balancer worker'
+    tests: [test/e2e TestSoak]
+# These seeds together draw every row of the soak, which TestSeedsOfShardsDrawEveryRow checks.
+- {name: soak-1, prepare: make images, steps: [{name: seed, run: make soak SEED=1, tests: [test/e2e TestSoak]}]}
 - {name: soak-2, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=2, tests: [test/e2e TestSoak]}]}
-- {name: soak-3, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=3, tests: [test/e2e TestSoak]}]}
-- {name: soak-4, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=12, tests: [test/e2e TestSoak]}]}
-- {name: soak-5, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=16, tests: [test/e2e TestSoak]}]}
+- {name: soak-3, prepare: make images, steps: [{name: seed, run: make soak SEED=3, tests: [test/e2e TestSoak]}]}
+- {name: soak-4, prepare: make images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
+- {name: soak-5, prepare: make images, steps: [{name: seed, run: make soak SEED=5, tests: [test/e2e TestSoak]}]}
+- {name: soak-6, prepare: make images, steps: [{name: seed, run: make soak SEED=6, tests: [test/e2e TestSoak]}]}
 - {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
 - name: charts
   prepare: make images && hack/prerequisites tests

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-// soakFaults are the faults by their subject. A seed draws subjects first, so that one with many rows is not more frequent.
+// soakFaults are the faults by their subject. The rows of a subject go to different seeds.
 var soakFaults = map[string][]soakStep{
 	"power": {
 		{name: "power@", do: (*soak).powerOff, end: (*soak).powerOn, cause: "HOST", harmlessElsewhere: true},

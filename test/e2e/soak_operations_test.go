@@ -19,7 +19,7 @@ import (
 var soakOperations = []soakStep{
 	{name: "worker", do: both((*soak).toggleWorker, inCluster("delete pod db-0")), changesMachines: true},
 	{name: "chart", do: (*soak).applyChart, harmless: true},
-	{name: "settings", do: (*soak).changeToSettings, harmless: true},
+	{name: "settings", do: (*soak).changeSettings, harmless: true},
 	{name: "snapshot", do: typed("slipway snapshot create prod; slipway snapshot verify prod --key slipway.key"), harmless: true},
 	{name: "check", do: typed("slipway check cluster prod"), harmless: true},
 	{name: "maintain@", do: (*soak).maintainHost, harmlessElsewhere: true},
@@ -33,17 +33,13 @@ var soakOperations = []soakStep{
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
 
-// changeToSettings follows docs/guides/settings.md, which promises that nothing restarts.
-func (s *soak) changeToSettings(*testhosts.Host) {
+// changeSettings expects that no container restarts.
+func (s *soak) changeSettings(*testhosts.Host) {
 	containers := func() string {
 		return s.w.kubectl("", "get", "pods", "-A", "-o=jsonpath={.items[*].status.containerStatuses[*].containerID}").stdout
 	}
 	before := containers()
-	s.mustKubectl(fmt.Sprintf(`{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: addons}, spec: {clusterName: prod,
-  addons: [storage, metrics, load-balancer], loadBalancer: {addresses: [%s]}, network: {policies: true}}}`, s.network.SecondVirtualIP()), "apply", "-f", "-")
-	s.mustShell(`kubectl wait clustersettings/addons --for=condition=SettingsApplied --timeout=2m
-kubectl annotate cluster prod slipway.dev/addons- slipway.dev/network-policies- slipway.dev/load-balancer-addresses-; sleep 10`)
-	expectParts(s.t, s.mustSlipway("describe", "cluster", "prod"), "ClusterSettings/addons")
+	s.cluster.changeSettings()
 	if after := containers(); after != before || after == "" {
 		s.t.Errorf("the containers have changed from %s to %s", before, after)
 	}
@@ -70,12 +66,12 @@ func (s *soak) removeHost(host *testhosts.Host) {
 // toggleWorker adds the first worker, or removes it.
 func (s *soak) toggleWorker(*testhosts.Host) {
 	if nodes := s.w.nodes(s.t); len(nodes) > 3 {
-		s.mustShell("slipway scale cluster prod --workers 0")
+		s.cluster.setWorkers(0)
 		s.removeHost(s.hosts[nodes[3].Name])
 		return
 	}
 	s.addHost()
-	s.mustShell("slipway scale cluster prod --workers 1")
+	s.cluster.setWorkers(1)
 	s.waitForCluster(s.w.key, 3, 1)
 	s.w.mustKubectl(s.t, "", "wait", "node/"+s.hostAs("first").Name, "--timeout=3m", "--for=jsonpath={.spec.taints[0].effect}=NoSchedule")
 }
@@ -120,14 +116,13 @@ func (s *soak) rebootAll(*testhosts.Host) {
 }
 
 func (s *soak) upgrade(*testhosts.Host) {
-	s.mustSlipway("upgrade", "cluster", "prod", "--to", talkTo, "--in-place", "--wait=15m")
+	s.cluster.upgrade(talkFrom, talkTo)
 	s.w.expectVersions(s.t, true, talkTo, talkTo, talkTo)
 }
 
 func (s *soak) addCertificateName(*testhosts.Host) {
 	name, hosts := fmt.Sprintf("api-%d.example.com", time.Now().Unix()), s.controlPlanes()
-	s.mustKubectl("", "patch", "kubeadmcontrolplane", "prod-control-plane", "--type=merge", "--patch",
-		fmt.Sprintf(`{"spec": {"kubeadmConfigSpec": {"clusterConfiguration": {"apiServer": {"certSANs": [%q]}}}}}`, name))
+	s.cluster.addCertificateName(name)
 	s.followAdvice("each API server has the name "+name, func() string {
 		for _, host := range hosts {
 			if problem := s.apiServerProblem(host.Address, name); problem != "" {

@@ -24,7 +24,7 @@ const (
 
 // take runs a step, and checks the rules that hold for all.
 func (s *soak) take(name string) {
-	step, role, err := findSoakStep(name)
+	step, role, err := soakRows().find(name)
 	s.must(err)
 	defer func() {
 		if s.t.Failed() {

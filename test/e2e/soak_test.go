@@ -32,7 +32,8 @@ var soakImage = debianimage.Image{Name: "soak", Options: []string{
 // soak is the cluster of docs/start/production.md with an application, its client, and Prometheus.
 type soak struct {
 	hostCluster
-	client *soakClient
+	cluster soakCluster
+	client  *soakClient
 	// folder is the administrator's working directory.
 	folder                 string
 	repository, prometheus string
@@ -50,14 +51,23 @@ func TestSoak(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the seed is no number: %v", err)
 	}
-	names := strings.Fields(envOr("SLIPWAY_E2E_STEPS", strings.Join(drawSoak(seed), " ")))
-	for _, name := range names {
-		if _, _, err := findSoakStep(name); err != nil {
+	create := envOr("SLIPWAY_E2E_CREATE", "file")
+	if soakClusters[create] == nil {
+		t.Fatalf("CREATE is %q; use file or flags", create)
+	}
+	names := strings.Fields(os.Getenv("SLIPWAY_E2E_STEPS"))
+	if len(names) == 0 {
+		if names, err = soakRows().draw(seed); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Logf("replay all or a part with: make soak SEED=%d STEPS='%s'", seed, strings.Join(names, " "))
-	s := startSoak(t, seed, slices.Contains(names, "upgrade"))
+	for _, name := range names {
+		if _, _, err := soakRows().find(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Logf("replay all or a part with: make soak CREATE=%s SEED=%d STEPS='%s'", create, seed, strings.Join(names, " "))
+	s := startSoak(t, seed, create, slices.Contains(names, "upgrade"))
 	table := fmt.Sprintf("%-32s %8s %8s %8s  %s", "STEP", "OUTAGE", "FAILED", "TOOK", "ADVICE")
 	defer func() { t.Logf("outages:\n%s", table) }()
 	for _, name := range names {
@@ -73,7 +83,7 @@ func TestSoak(t *testing.T) {
 	s.stage("settled", s.w.testSettled)
 }
 
-func startSoak(t *testing.T, seed uint64, upgradable bool) *soak {
+func startSoak(t *testing.T, seed uint64, create string, upgradable bool) *soak {
 	// Slipway learns of the last two only when a step needs them, so the cluster has no spare.
 	pool, hosts := newPrivateSite(t, seed, 5)
 	s := &soak{hostCluster: hostCluster{hostPool: pool}, folder: t.TempDir()}
@@ -83,15 +93,12 @@ func startSoak(t *testing.T, seed uint64, upgradable bool) *soak {
 	s.kill()
 	s.startManagement(nil)
 	s.add(nil, hosts[:3]...)
-	s.mustKubectl(`{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: closed},
-  spec: {clusterName: prod, network: {closeInternalPorts: true}}}`, "apply", "-f", "-")
 	first := version
 	if upgradable {
 		first = talkFrom
 	}
-	s.mustSlipway(append([]string{
-		"create", "cluster", "prod", "--kubernetes-version", first, "--load-balancer-addresses", s.network.SecondVirtualIP(), "--wait=9m",
-	}, s.clusterFlags(3, 0)...)...)
+	s.cluster = soakClusters[create](s)
+	s.cluster.create(first)
 	s.w = s.waitForCluster(keyOf("prod"), 3, 0)
 	s.scheduleBackups()
 	s.startPrometheus(metrics)

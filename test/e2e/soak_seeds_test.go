@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// pinnedSeeds are the steps of the seeds that test/checks.yaml lists.
+var pinnedSeeds = map[uint64]string{
+	1: "reboot no-load-balancer chart routes@db no-network jump-host stop-containerd@db kill-etcd@last rules@last kill-slipway-host@last",
+	2: "manifest@first kill-kubelet@last no-dns stop-slipway-endpoint@last no-kube-proxy replace@db upgrade etcd-disk-full@db pod-routes@last",
+	3: "kill-postgres snapshot no-storage etcd-log@first cni-file@db worker management-off power-cut kill-metallb-speaker@first",
+	4: "etcd-database@db management-and-power@db power@first dead-webhook etcd-folder@db settings kill-kube-scheduler@first " +
+		"kill-kube-controller-manager@last maintain@db",
+	5: "volume-backup no-dns-pods kill-kube-apiserver@first kill-containerd@db management-lost check link-flap@first rules-everywhere forwarding@db",
+	6: "firewall-reload certificate-name no-metrics kill-kube-proxy@last stop-kubelet@first link@db kill-slipway-network@first " +
+		"volume-move network-restart@first",
+}
+
+// pinnedBlocks are checksums of the steps of all seeds, by the first seed of their block.
+var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a"}
+
+func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
+	t.Helper()
+	names, err := table.draw(seed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return names
+}
+
+// listedSeeds returns the seeds that shards run on the cluster of the file. A line with STEPS draws nothing.
+func listedSeeds(t *testing.T) (seeds []uint64) {
+	t.Helper()
+	text, err := os.ReadFile("../checks.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, match := range regexp.MustCompile(`(?m)^[^#\n]*\brun: make soak SEED=(\d+) *(?:[,}]|$)`).FindAllSubmatch(text, -1) {
+		seed, err := strconv.ParseUint(string(match[1]), 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seeds = append(seeds, seed)
+	}
+	return seeds
+}
+
+// countRows returns how often the seeds draw each row.
+func countRows(t *testing.T, table soakTable, seeds ...uint64) map[string]int {
+	t.Helper()
+	counts := map[string]int{}
+	for _, seed := range seeds {
+		for _, name := range mustDraw(t, table, seed) {
+			row, _, err := table.find(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			counts[row.name]++
+		}
+	}
+	return counts
+}
+
+func seedsFrom(first, count uint64) (seeds []uint64) {
+	for i := range count {
+		seeds = append(seeds, first+i)
+	}
+	return seeds
+}
+
+func TestSeedsKeepTheirSteps(t *testing.T) {
+	table := soakRows()
+	for _, seed := range listedSeeds(t) {
+		if got := strings.Join(mustDraw(t, table, seed), " "); got != pinnedSeeds[seed] {
+			t.Errorf("pinnedSeeds has %q, but the seed draws\n%d: %q,", pinnedSeeds[seed], seed, got)
+		}
+	}
+	for first := uint64(1); first < table.lastSeed(); first += seedsPerBlock {
+		sum := sha256.New()
+		for _, seed := range seedsFrom(first, seedsPerBlock) {
+			fmt.Fprintln(sum, mustDraw(t, table, seed))
+		}
+		switch got := fmt.Sprintf("%.8x", sum.Sum(nil)); pinnedBlocks[first] {
+		case got:
+		case "":
+			t.Errorf("add the new block to pinnedBlocks: %d: %q", first, got)
+		default:
+			t.Errorf("the seeds from %d on have other steps, with the checksum %s; a new row needs since: %d", first, got, table.lastSeed()+1)
+		}
+	}
+}
+
+func TestSeedsIgnoreNewRows(t *testing.T) {
+	table, grown := soakRows(), soakRows()
+	next := table.lastSeed() + 1
+	for subject, rows := range table {
+		grown[subject] = append(slices.Clone(rows), soakStep{name: "new " + subject, since: next})
+		slices.Reverse(grown[subject])
+	}
+	grown["a new subject"] = []soakStep{{name: "new@", since: next}}
+	for _, seed := range seedsFrom(1, table.lastSeed()) {
+		if before, after := mustDraw(t, table, seed), mustDraw(t, grown, seed); !slices.Equal(before, after) {
+			t.Errorf("seed %d drew %v, and draws %v", seed, before, after)
+		}
+	}
+	for _, seed := range []uint64{0, next} {
+		if names, err := table.draw(seed); err == nil {
+			t.Errorf("seed %d is in no block, but draws %v", seed, names)
+		}
+	}
+	if drawn := countRows(t, grown, seedsFrom(next, seedsPerRound)...); len(drawn) != len(grown.rows()) {
+		t.Errorf("the first round of the new block draws only %v", slices.Sorted(maps.Keys(drawn)))
+	}
+}
+
+func TestSeedsDrawEveryStep(t *testing.T) {
+	table := soakRows()
+	for first := uint64(1); first < table.lastSeed(); first += seedsPerRound {
+		drawn := countRows(t, table, seedsFrom(first, seedsPerRound)...)
+		for _, row := range table.rows() {
+			if row.since != 0 && row.since%seedsPerBlock != 1 {
+				t.Fatalf("%s has since: %d, which is not the first seed of a block of %d", row.name, row.since, seedsPerBlock)
+			}
+			if row.since <= first && drawn[row.name] != 1 {
+				t.Errorf("the round from seed %d on draws %s %d times", first, row.name, drawn[row.name])
+			}
+		}
+	}
+}
+
+func TestSeedsOfShardsDrawEveryRow(t *testing.T) {
+	table := soakRows()
+	drawn := countRows(t, table, listedSeeds(t)...)
+	for _, row := range table.rows() {
+		if drawn[row.name] == 0 {
+			seeds := slices.DeleteFunc(seedsFrom(1, table.lastSeed()), func(seed uint64) bool { return countRows(t, table, seed)[row.name] == 0 })
+			t.Errorf("no seed of test/checks.yaml draws %s; add a shard for one of %v", row.name, seeds)
+		}
+	}
+}
