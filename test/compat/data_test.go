@@ -32,7 +32,8 @@ const (
 	team, kept  = "team-a", "kept"
 	keptWorkers = 2
 	keptTotal   = 3 + keptWorkers
-	// Each start of an API server costs more than all checks on it, so the oldest directory also serves the files of moves.
+	// Each start of an API server costs more than all checks on it, so the oldest directory also serves the files of moves. With -short, the
+	// newest does.
 	oldest = "1c27470"
 )
 
@@ -45,16 +46,13 @@ func TestData(t *testing.T) {
 		t.Run("record data", recordData)
 		t.Run("record move", recordMove)
 	}
-	versions := recordedVersions(t, dataFolder, archiveSuffix)
-	if !slices.Contains(versions, oldest) {
+	if !slices.Contains(recordedVersions(t, dataFolder, archiveSuffix), oldest) {
 		t.Fatalf("%s is not recorded", oldest)
 	}
-	for _, version := range versions {
-		t.Run(version, func(t *testing.T) {
-			t.Parallel()
-			testVersion(t, version)
-		})
-	}
+	eachVersion(t, dataFolder, archiveSuffix, func(t *testing.T, version string) {
+		t.Parallel()
+		testVersion(t, version)
+	})
 }
 
 // testVersion takes the directory and the backup in turn, because they have the same ports and addresses.
@@ -78,7 +76,7 @@ func testVersion(t *testing.T, version string) {
 		}
 		m.startsAgain(m.acceptsChanges())
 		m.continuesWaves(m.objects())
-		if version == oldest {
+		if version == oldest || testing.Short() {
 			m.importsMoves()
 		}
 	})
@@ -101,6 +99,7 @@ func (m *management) continues(recorded []unstructured.Unstructured, kubeconfig 
 	m.keepsHosts(recorded)
 	m.continuesSnapshots(recorded)
 	m.replacesNoMachine(recorded)
+	m.keepsSettings(recorded)
 }
 
 // acceptsChanges adds a worker, and returns the objects with it.

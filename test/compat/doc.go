@@ -9,7 +9,8 @@
 //   - testdata/data has a data directory of each recorded version, the files of its hosts, and the form of its files and outputs.
 //     TestData starts the present program on it and on its backup, and fails if a Machine is replaced. It
 //     requires SLIPWAY_TEST_BINARIES. The YAML files are the input of the next recording. A start renews
-//     the certificates; the authorities are valid until December 2036.
+//     the certificates; the authorities are valid until December 2036. From b15d6c21 on, a directory and a file of a move also have
+//     a Cluster of a built-in class with a VolumePolicy, and with ClusterSettings that have to stay in effect.
 //   - testdata/moves has a file of slipway move --to-file of each recorded version, with its key. TestData imports them.
 //   - testdata/records has the objects at each step of updates in place, restores, snapshots and the care of etcd. Most are from
 //     scenarios of test/simulation. The text beside an archive states how that version read each record, and how its controllers
@@ -17,11 +18,20 @@
 //   - testdata/marks is the same for interrupted moves, which TestMoveMarks repeats and rolls back.
 //   - testdata/snapshots has a folder of snapshots of each recorded version, with its key. TestRecords records and restores it, and
 //     TestSnapshotFiles reads it. The database and the description of 4efa2fc9 are made up.
+//   - testdata/classes has the built-in classes, and the Clusters of clusters.yaml with their settings and the objects that Machines are
+//     made from. TestBuiltinClasses fails if a class differs, if the controllers change these objects, or if a setting loses its value.
+//   - testdata/tasks has moves, backups and restores of a volume in each of their situations. TestVolumeTasks compares the meaning of each
+//     record and the end of its task: the claims, their data, their Pods, and leftovers. The steps in between may change. Agents and
+//     Kubernetes are modeled in disks_test.go and kubernetes_test.go; extend these when the controllers depend on more of them.
+//   - testdata/volumes has a store with two backups of a volume, which the agent has written with restic, and the objects with their policy
+//     and key. TestVolumeBackups lists them. As root with SLIPWAY_TEST_NETNS=1, it also restores them, compares the files, and adds a backup.
 //   - testdata/exceptions.yaml lists intended breaks with their reasons.
 //
 // Keys and passwords in testdata exist for these tests only.
 //
-// To record a version, run in its checkout, with SLIPWAY_TEST_BINARIES:
+// With -short, each test checks only the version in the constant newest, and unused exceptions are not reported.
+//
+// To record a version, set that constant, and run in its checkout, as root with SLIPWAY_TEST_BINARIES and SLIPWAY_TEST_NETNS=1:
 //
 //	go test ./test/compat -timeout 30m -record v1.2
 package compat

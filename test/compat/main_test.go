@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,10 +17,14 @@ import (
 	"github.com/go-logr/logr"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/commands"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
 var record = flag.String("record", "", "record this checkout under the given name of a version")
+
+// newest is the only version that -short checks.
+const newest = "b15d6c21"
 
 // patience limits each wait. Several management clusters may start at once on a busy machine.
 const patience = 10 * time.Minute
@@ -28,6 +33,13 @@ const patience = 10 * time.Minute
 var slipwayPath func() (string, error)
 
 func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == agentCommand {
+		commands.Main()
+	}
+	if flag.Parse(); *record != "" && *record != newest {
+		fmt.Fprintf(os.Stderr, "set the constant newest to %q first, or -short would check an earlier version\n", *record)
+		os.Exit(2)
+	}
 	log.SetLogger(logr.Discard())
 	folder, err := os.MkdirTemp("", "compat-")
 	if err != nil {
@@ -56,7 +68,23 @@ func recordedVersions(t *testing.T, folder, suffix string) []string {
 	for i, name := range names {
 		names[i] = strings.TrimSuffix(filepath.Base(name), suffix)
 	}
+	if *record == "" && !slices.Contains(names, newest) {
+		t.Fatalf("%s is not recorded in %s", newest, folder)
+	}
 	return names
+}
+
+// eachVersion runs a subtest for each recorded version.
+func eachVersion(t *testing.T, folder, suffix string, check func(t *testing.T, version string)) {
+	t.Helper()
+	for _, version := range recordedVersions(t, folder, suffix) {
+		t.Run(version, func(t *testing.T) {
+			if testing.Short() && version != newest {
+				t.Skipf("a long case: -short checks only %s", newest)
+			}
+			check(t, version)
+		})
+	}
 }
 
 func readFile(t *testing.T, path string) []byte {

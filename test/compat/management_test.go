@@ -87,7 +87,8 @@ func (m *management) try(arguments ...string) ([]byte, error) {
 // up starts the management cluster. The port of the API server stays the same unless it is taken.
 func (m *management) up(flags ...string) {
 	m.Helper()
-	arguments := append([]string{"up", "--detach"}, flags...)
+	// The controllers would otherwise compile Kubernetes for the Machine of hosts.yaml, which has to keep waiting for its programs.
+	arguments := append([]string{"up", "--detach", "--disable=builds"}, flags...)
 	if port := m.settings().APIServerPort; port != 0 && !isFree(port) {
 		arguments = append(arguments, "--api-server-port", strconv.Itoa(ports.Free(m.T)))
 	}
@@ -126,17 +127,24 @@ func isFree(port int) bool {
 // apply applies the objects in a file of dataFolder, after it has replaced pairs of texts.
 func (m *management) apply(file string, replacements ...string) {
 	m.Helper()
-	text := strings.NewReplacer(replacements...).Replace(string(readFile(m.T, filepath.Join(dataFolder, file))))
-	for decoder := utilyaml.NewYAMLOrJSONDecoder(strings.NewReader(text), 4096); ; {
-		object := &unstructured.Unstructured{}
-		if err := decoder.Decode(&object.Object); errors.Is(err, io.EOF) {
-			return
-		} else if err != nil {
-			m.Fatal(err)
-		}
+	for _, object := range readObjects(m.T, filepath.Join(dataFolder, file), replacements...) {
 		if err := m.client.Apply(m.Context(), client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("compat-test")); err != nil {
 			m.Fatalf("apply %s %s: %v", object.GetKind(), object.GetName(), err)
 		}
+	}
+}
+
+func readObjects(t *testing.T, path string, replacements ...string) (objects []*unstructured.Unstructured) {
+	t.Helper()
+	text := strings.NewReplacer(replacements...).Replace(string(readFile(t, path)))
+	for decoder := utilyaml.NewYAMLOrJSONDecoder(strings.NewReader(text), 4096); ; {
+		object := &unstructured.Unstructured{}
+		if err := decoder.Decode(&object.Object); errors.Is(err, io.EOF) {
+			return objects
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		objects = append(objects, object)
 	}
 }
 

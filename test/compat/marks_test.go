@@ -35,7 +35,7 @@ const (
 func TestMoveMarks(t *testing.T) {
 	t.Parallel()
 	empty, kinds := emptyAPI(t), movedKinds(t)
-	checkAlbums(t, "testdata/marks", func() *album { return recordMarks(t, empty, kinds) }, func(a *album, m moment) (facts []fact) {
+	checkAlbums(t, "testdata/marks", func() *album { return recordMarks(t, empty, kinds) }, func(t *testing.T, a *album, m moment) (facts []fact) {
 		for command, rollback := range map[string]bool{"repeated": false, "rolled back": true} {
 			if rollback && m.Kind == fromFile {
 				continue

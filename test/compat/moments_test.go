@@ -18,12 +18,14 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 )
@@ -51,6 +53,8 @@ type moment struct {
 	APIs map[string][]int
 	// Outside is empty for a move.
 	Outside outside `json:",omitzero"`
+	// Disks is set for a VolumeTask.
+	Disks *disks `json:",omitempty"`
 }
 
 func (a *album) add(t *testing.T, m moment, apis map[string][]*unstructured.Unstructured) {
@@ -81,7 +85,7 @@ func (a *album) objects(m moment, api string) []*unstructured.Unstructured {
 }
 
 // checkAlbums compares the facts that the present tree finds in each album of a folder with the facts that its own version found.
-func checkAlbums(t *testing.T, folder string, recordAlbum func() *album, facts func(*album, moment) []fact) {
+func checkAlbums(t *testing.T, folder string, recordAlbum func() *album, facts func(*testing.T, *album, moment) []fact) {
 	if *record != "" {
 		inside := t.TempDir()
 		text, err := json.Marshal(recordAlbum())
@@ -90,14 +94,14 @@ func checkAlbums(t *testing.T, folder string, recordAlbum func() *album, facts f
 		must(t, os.MkdirAll(folder, 0o755))
 		must(t, pack(inside, filepath.Join(folder, *record+archiveSuffix)))
 	}
-	for _, version := range recordedVersions(t, folder, archiveSuffix) {
+	eachVersion(t, folder, archiveSuffix, func(t *testing.T, version string) {
 		path, inside := filepath.Join(folder, version), t.TempDir()
 		must(t, unpack(path+archiveSuffix, inside))
 		var a album
 		readJSON(t, filepath.Join(inside, momentsInside), &a)
 		var present []fact
 		for _, m := range a.Moments {
-			for _, one := range facts(&a, m) {
+			for _, one := range facts(t, &a, m) {
 				present = append(present, fact{momentSubject + m.Name + ", " + one.subject, one.value})
 			}
 		}
@@ -107,7 +111,7 @@ func checkAlbums(t *testing.T, folder string, recordAlbum func() *album, facts f
 		for _, message := range lostSince(t, path+".txt", present) {
 			t.Errorf("the work of %s does not continue as it did: %s", version, message)
 		}
-	}
+	})
 }
 
 // emptyAPI returns an API in memory with the present CRDs. Its forks share caches, so each test needs its own.
@@ -115,7 +119,8 @@ func emptyAPI(t *testing.T) *apistore.Store {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	builder := runtime.NewSchemeBuilder(clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme,
-		addonsv1.AddToScheme, infrav1.AddToScheme, hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme)
+		addonsv1.AddToScheme, infrav1.AddToScheme, hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme, configv1.AddToScheme,
+		storagev1.AddToScheme)
 	must(t, builder.AddToScheme(scheme))
 	definitions, err := deploy.CRDs()
 	must(t, err)

@@ -99,38 +99,34 @@ func TestPrograms(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	versions, err := os.ReadDir(folder)
-	if err != nil || len(versions) == 0 {
-		t.Fatalf("no version is recorded: %v", err)
-	}
-	allowed := readExceptions(t)
+	present := map[string]map[string]string{}
 	for _, one := range surfaces() {
 		facts := one.facts(t)
-		present, err := bySubject(facts)
-		if err != nil || len(present) == 0 {
-			t.Fatalf("%s: %d facts, %v", one.file, len(present), err)
+		values, err := bySubject(facts)
+		if err != nil || len(values) == 0 {
+			t.Fatalf("%s: %d facts, %v", one.file, len(values), err)
 		}
-		if *record != "" {
-			if err := one.write(filepath.Join(folder, *record, one.file), facts); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for _, version := range versions {
-			recorded, err := one.read(filepath.Join(folder, version.Name(), one.file))
-			if err != nil {
-				t.Fatal(err)
-			}
-			broken, err := one.broken(recorded, present)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, message := range allowed.excuse(broken) {
-				t.Errorf("works with %s and not any more: %s", version.Name(), message)
-			}
+		if present[one.file] = values; *record != "" {
+			must(t, one.write(filepath.Join(folder, *record, one.file), facts))
 		}
 	}
-	for _, beginning := range allowed.unused() {
-		t.Errorf("exceptions.yaml allows %q, which is not broken: remove it", beginning)
+	allowed, unchecked := readExceptions(t), len(recordedVersions(t, folder, ""))
+	eachVersion(t, folder, "", func(t *testing.T, version string) {
+		for _, one := range surfaces() {
+			recorded, err := one.read(filepath.Join(folder, version, one.file))
+			must(t, err)
+			broken, err := one.broken(recorded, present[one.file])
+			must(t, err)
+			for _, message := range allowed.excuse(broken) {
+				t.Errorf("works with %s and not any more: %s", version, message)
+			}
+		}
+		unchecked--
+	})
+	if unchecked == 0 { // an exception may be for any version
+		for _, beginning := range allowed.unused() {
+			t.Errorf("exceptions.yaml allows %q, which is not broken: remove it", beginning)
+		}
 	}
 	if t.Failed() {
 		t.Log("Keep what worked, or name the break in test/compat/testdata/exceptions.yaml with the reason why users are better off with it.")

@@ -26,6 +26,7 @@ func recordData(t *testing.T) {
 		m.apply(file)
 	}
 	m.addHosts()
+	m.addSettings(team)
 	m.stopHalfWay()
 	m.awaitAll()
 	m.addPolicy(team)
@@ -59,6 +60,7 @@ func (m *management) addPolicy(namespace string) {
 func (m *management) awaitAll() {
 	m.Helper()
 	m.awaitCluster(team, kept, keptTotal)
+	m.awaitCluster(team, configured, configuredTotal)
 	for name, machines := range map[string]int{"defaults": 3, "tuned": 4, "old-class": 2, "old": 4, waiting: 2} {
 		m.awaitCluster(classTeam, name, machines)
 	}

@@ -38,7 +38,7 @@ const managementAPI, workloadAPI = "management", "workload"
 func TestRecords(t *testing.T) {
 	t.Parallel()
 	empty := emptyAPI(t)
-	checkAlbums(t, "testdata/records", func() *album { return recordRecords(t, empty) }, func(a *album, m moment) []fact {
+	checkAlbums(t, "testdata/records", func() *album { return recordRecords(t, empty) }, func(t *testing.T, a *album, m moment) []fact {
 		b, kind := newBench(t, empty, m, a.objects(m, managementAPI), a.objects(m, workloadAPI)), recordKinds[m.Kind]
 		before := b.meaning(kind, m.Key)
 		b.continueWork(kind, m.Key)
@@ -75,19 +75,38 @@ func newBench(t *testing.T, empty *apistore.Store, m moment, management, workloa
 	b.management, b.workload = filled(empty, now, management), filled(empty, now, workload)
 	b.management.ShareObjects() // as a cache does; copies would be a third of the time
 	b.management.OnChange, b.workload.OnChange = b.noteChange, b.noteChangeOfNode
-	options := engine.StepperOptions{
-		Scheme: empty.Scheme(), Cache: b.management, APIReader: b.management, Writer: b.management, Workloads: b, Now: now, OmitText: true,
-		Operators: map[string]engine.Operator{etcd.System: b, inplace.System: b, restore.System: b, snapshots.System: b},
-	}
-	for _, stepper := range []*engine.Stepper{
+	options := b.options()
+	b.add(
 		engine.NewStepper(options, machineupdate.Controller(b)), engine.NewStepper(options, etcdrestore.Controller(b, engine.Key{})),
 		engine.NewStepper(options, etcdsnapshot.Controller(b)), engine.NewStepper(options, kubeadmcontrolplane.Controller()),
 		engine.NewStepper(options, machinedeployment.Controller()), engine.NewStepper(options, machineset.Controller()),
 		engine.NewStepper(options, machine.Controller()),
-	} {
+	)
+	return b
+}
+
+func (b *bench) options() engine.StepperOptions {
+	return engine.StepperOptions{
+		Scheme: b.management.Scheme(), Cache: b.management, APIReader: b.management, Writer: b.management, Workloads: b, OmitText: true,
+		Now:       func() time.Time { return b.now },
+		Operators: map[string]engine.Operator{etcd.System: b, inplace.System: b, restore.System: b, snapshots.System: b},
+	}
+}
+
+func (b *bench) add(steppers ...*engine.Stepper) {
+	for _, stepper := range steppers {
 		b.controllers[stepper.Name()] = stepper
 	}
-	return b
+}
+
+// reconcileAll gives each object to its controllers once, and reports whether one has acted.
+func (b *bench) reconcileAll(controllers ...string) (acted bool) {
+	for _, name := range controllers {
+		for _, object := range slices.Clone(b.management.All(b.controllers[name].Kind().GroupKind())) {
+			acted = b.reconcile(name, client.ObjectKeyFromObject(object)) || acted
+		}
+	}
+	return acted
 }
 
 func (b *bench) note(format string, values ...any) {

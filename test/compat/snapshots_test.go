@@ -25,7 +25,7 @@ const snapshotsFolder = "testdata/snapshots"
 
 // TestSnapshotFiles opens the snapshots of etcd that earlier versions stored. Their descriptions must lose no field.
 func TestSnapshotFiles(t *testing.T) {
-	for _, version := range recordedVersions(t, snapshotsFolder, ".key") {
+	eachVersion(t, snapshotsFolder, ".key", func(t *testing.T, version string) {
 		folder := filepath.Join(snapshotsFolder, version)
 		clusters, err := filepath.Glob(filepath.Join(folder, "*", "*"))
 		if err != nil || len(clusters) != 1 {
@@ -51,7 +51,7 @@ func TestSnapshotFiles(t *testing.T) {
 				t.Errorf("%s: the field %s differs:\n%s", folder, field, diff)
 			}
 		}
-	}
+	})
 }
 
 // requestSnapshot returns the record after an attempt, which fails for a cluster in memory.
