@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -40,10 +41,11 @@ func (i Image) Ensure(ctx context.Context, repository string) error {
 	if err != nil {
 		return err
 	}
-	keyring, err := filepath.Abs(filepath.Join(repository, "internal/nodeimage/debian/archive-keyring.gpg"))
+	keyring, err := publishKeyring(repository)
 	if err != nil {
 		return err
 	}
+	defer os.RemoveAll(filepath.Dir(keyring))
 	suite := cmp.Or(i.Suite, "bookworm")
 	argv := slices.Concat([]string{
 		"mmdebstrap", "--quiet", "--variant=apt", "--format=tar", "--keyring=" + keyring, "--dpkgopt=force-unsafe-io",
@@ -65,4 +67,22 @@ func (i Image) Ensure(ctx context.Context, repository string) error {
 		return fmt.Errorf("import %s: %w: %s", i, err, output)
 	}
 	return nil
+}
+
+// publishKeyring copies Debian's keys into a new folder that all users can read. apt verifies signatures as the user _apt, who cannot
+// enter a home with the mode 0750. $TMPDIR may be private too.
+func publishKeyring(repository string) (string, error) {
+	keys, err := os.ReadFile(filepath.Join(repository, "internal/nodeimage/debian/archive-keyring.gpg"))
+	if err != nil {
+		return "", err
+	}
+	folder, err := os.MkdirTemp("/tmp", "slipway-keyring-")
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(folder, "archive-keyring.gpg")
+	if err := errors.Join(os.WriteFile(path, keys, 0o644), os.Chmod(path, 0o644), os.Chmod(folder, 0o755)); err != nil {
+		return "", errors.Join(err, os.RemoveAll(folder))
+	}
+	return path, nil
 }
