@@ -10,9 +10,9 @@ import (
 // Kind is a kind of runs. Each kind has its own sequence of seeds.
 type Kind struct {
 	Name string
-	// SeedsInCI is the number of seeds, from 1, that CI runs.
+	// SeedsInCI is the number of seeds, from 1, that the full tier runs. The gate runs a tenth of them.
 	SeedsInCI uint64
-	// Regressions are seeds that have found a defect. CI runs them as well. A comment describes each failure.
+	// Regressions are seeds that have found a defect. Both tiers run them. A comment describes each failure.
 	Regressions []uint64
 	// Every fourth seed has one of the scenarios, if there are any. DrawRandom returns the start and the steps of the others.
 	Scenarios  map[string]Scenario

@@ -44,8 +44,13 @@ func selectJobs(kindName, seeds string) ([]job, error) {
 	return jobs, nil
 }
 
+// namedSets returns the number of first seeds in each set. All sets also have the seeds that have found a defect.
+func namedSets(kind *core.Kind) map[string]uint64 {
+	return map[string]uint64{"gate": (kind.SeedsInCI + 9) / 10, "ci": kind.SeedsInCI, "all": longSeeds}
+}
+
 func selectSeeds(kind *core.Kind, text string) ([]uint64, error) {
-	if count, named := map[string]uint64{"ci": kind.SeedsInCI, "all": longSeeds}[text]; named {
+	if count, named := namedSets(kind)[text]; named {
 		seeds := append(seedRange(1, count), kind.Regressions...)
 		slices.Sort(seeds)
 		return slices.Compact(seeds), nil
@@ -57,7 +62,7 @@ func selectSeeds(kind *core.Kind, text string) ([]uint64, error) {
 	first, errFirst := strconv.ParseUint(from, 10, 32)
 	last, errLast := strconv.ParseUint(to, 10, 32)
 	if errFirst != nil || errLast != nil || first < 1 || last < first {
-		return nil, fmt.Errorf("%q selects no seeds; give a number such as 300, a range such as 501-1000, ci, or all", text)
+		return nil, fmt.Errorf("%q selects no seeds; give a number such as 300, a range such as 501-1000, gate, ci, or all", text)
 	}
 	return seedRange(first, last), nil
 }

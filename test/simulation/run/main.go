@@ -45,7 +45,7 @@ type options struct {
 func parseOptions(arguments []string) (o options, err error) {
 	flags := flag.NewFlagSet("run", flag.ExitOnError)
 	flags.StringVar(&o.kind, "kind", "", "the kind of runs (default: all, and main with -seed)")
-	flags.StringVar(&o.seeds, "seeds", "", "a number of seeds from 1, a range such as 501-1000, ci, or all (default: all, and none with -mutants)")
+	flags.StringVar(&o.seeds, "seeds", "", "a number of seeds from 1, a range such as 501-1000, gate, ci, or all (default: all, and none with -mutants)")
 	flags.Func("seed", "run only this seed and print its log", func(text string) (err error) {
 		if o.seed, err = strconv.ParseUint(text, 10, 64); err != nil || o.seed == 0 {
 			return errors.New("a seed is a number from 1")

@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -79,12 +80,15 @@ func TestSelection(t *testing.T) {
 
 // The named sets have the first seeds and the regressions of each kind, once each.
 func TestNamedSets(t *testing.T) {
-	for _, arguments := range []string{"-seeds ci", ""} {
+	for _, arguments := range []string{"-seeds gate", "-seeds ci", ""} {
 		f, want := &fakeRunner{}, map[string]int{}
 		for _, kind := range simulation.Kinds {
 			count := kind.SeedsInCI
-			if arguments == "" {
+			switch arguments {
+			case "":
 				count = 1000
+			case "-seeds gate":
+				count = uint64(math.Ceil(float64(count) / 10))
 			}
 			for _, seed := range append(seedRange(1, count), kind.Regressions...) {
 				want[fmt.Sprint(kind.Name, " ", seed)] = 1

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
-// Kind describes these runs for the driver. CI has one seed for each change.
+// Kind describes these runs for the driver. The full tier has one seed for each change.
 var Kind = &core.Kind{Name: "windows", SeedsInCI: uint64(len(changes)), DrawRandom: drawSteps, Play: play}
 
 func init() { core.AddSteps(windowSteps) }
