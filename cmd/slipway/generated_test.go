@@ -72,7 +72,7 @@ func TestGraphIsGenerated(t *testing.T) {
 	}
 	checkGenerated(t, "../../docs/development/dependencies.md", "# Dependencies between controllers and kinds\n\n"+
 		"Controllers are round, and kinds are boxes. A kind of a provider has the name of its role in the contract.\n"+
-		"Generated from the declarations of the controllers; `go test ./cmd/slipway -update` writes it.\n\n"+
+		"Generated from the declarations of the controllers; `make gen` writes it.\n\n"+
 		"```mermaid\n"+engine.DependencyGraph(known, declarations()...)+"```\n")
 }
 
@@ -118,9 +118,9 @@ func checkGenerated(t *testing.T, path, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("%v; go test ./cmd/slipway -update writes it", err)
+		t.Fatalf("%v; make gen writes it", err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s is outdated (-want +got); update it with: go test ./cmd/slipway -update\n%s", path, diff)
+		t.Errorf("%s is outdated (-want +got); update it with: make gen\n%s", path, diff)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // commandsWithoutObjects print no objects of a management cluster, or change this machine first.
@@ -35,6 +36,7 @@ var commandsWithoutObjects = []string{
 
 // No command prints control characters from objects or errors, or lets their text look like a suggestion of slipway.
 func TestCommandsEscapeHostileText(t *testing.T) {
+	long.Scenario(t)
 	server := newHostileServer(t)
 	manifest := filepath.Join(t.TempDir(), "file.yaml")
 	document, err := terminal.YAML(server.object(server.kinds["cluster.x-k8s.io/v1beta2/clusters"]))

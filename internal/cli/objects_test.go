@@ -33,10 +33,10 @@ func checkGolden(t *testing.T, path, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("%v; create it with: go test ./internal/cli -update", err)
+		t.Fatalf("%v; create it with: make test PACKAGES=./internal/cli UPDATE=1", err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got); update it with: go test ./internal/cli -update\n%s", path, diff)
+		t.Errorf("%s (-want +got); update it with: make test PACKAGES=./internal/cli UPDATE=1\n%s", path, diff)
 	}
 }
 

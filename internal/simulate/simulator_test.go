@@ -235,10 +235,10 @@ func golden(t *testing.T, name, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("%v; create it with: go test ./internal/simulate -update", err)
+		t.Fatalf("%v; create it with: make test PACKAGES=./internal/simulate UPDATE=1", err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got; update it with: go test ./internal/simulate -update):\n%s", path, diff)
+		t.Errorf("%s (-want +got; update it with: make test PACKAGES=./internal/simulate UPDATE=1):\n%s", path, diff)
 	}
 }
 

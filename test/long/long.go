@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package long marks the cases on servers and containers that the shards of test/checks.yaml run. CI runs one short case of each feature.
+// Package long marks the tests that quicker runs leave out.
 package long
 
 import (
@@ -11,10 +11,18 @@ import (
 // Variable enables the long cases.
 const Variable = "SLIPWAY_TEST_LONG"
 
-// Case skips a test unless Variable is set. CI fails if no shard names it.
+// Case skips a further case of a feature on servers or containers unless Variable is set. The full tier fails if no shard names it.
 func Case(t testing.TB) {
 	t.Helper()
 	if os.Getenv(Variable) == "" {
 		t.Skipf("a long case: run its shard of make e2e-long, or set %s=1", Variable)
+	}
+}
+
+// Scenario skips a test in make test and the gate. make test-all and the full tier run it.
+func Scenario(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("a long scenario: run make test-all")
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/test/long"
 )
 
 // TestRandomFaults lets hosts fail, Machines be deleted and specs change at random moments, but never
@@ -20,6 +21,7 @@ import (
 // second cluster may be initialized (see progressJoin), and the control plane has to converge in the
 // end.
 func TestRandomFaults(t *testing.T) {
+	long.Scenario(t)
 	const runs, oneByOneFrom = 80, 60
 	happened := map[string]int{}
 	for seed := range int64(runs) {

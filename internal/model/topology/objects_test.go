@@ -103,7 +103,7 @@ func TestCompute(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text.String() != string(want) {
-		t.Errorf("objects differ from %s; after a wanted change run: go test ./internal/model/topology -update\n%s", path, text.String())
+		t.Errorf("objects differ from %s; update it with: make test PACKAGES=./internal/model/topology UPDATE=1\n%s", path, text.String())
 	}
 }
 
