@@ -89,6 +89,7 @@ gen: go ## generate CRDs, RBAC rules, the embedded sources, and the references a
 	@api/gen/run.sh
 	go test ./cmd/slipway ./internal/nodeimage/sources ./internal/page -update
 	hack/update-versions
+	go run ./hack/checks table
 	go run ./hack/reference
 pins: ## report pinned versions that have been outdated for more than 60 days
 	@go run ./hack/pins
@@ -97,8 +98,12 @@ checks: go
 	@go build -o bin/checks ./hack/checks
 
 TEST = @VERSION=$(VERSION) hack/test
-test: checks $(if $(WITH),$(if $(findstring containers,$(WITH))$(filter all,$(WITH)),images,build)) ## run the tests that need only Go, or WITH=all (see hack/test)
-	$(TEST) '$(WITH)' $(PACKAGES)
+TEST_NEEDS = checks $(if $(filter-out short,$(WITH)),$(if $(findstring containers,$(WITH))$(filter all,$(WITH)),images,build))
+TEST_ARGUMENTS = $(PACKAGES) $(if $(UPDATE),-update)
+test: $(TEST_NEEDS) ## run short tests of each layer, which need only Go; with PACKAGES or WITH it is test-all
+	$(TEST) '$(or $(WITH),$(if $(PACKAGES),,short))' $(TEST_ARGUMENTS)
+test-all: $(TEST_NEEDS) ## run all tests that need only Go, those of PACKAGES, or also those on servers and containers (WITH=all; see hack/test)
+	$(TEST) '$(WITH)' $(TEST_ARGUMENTS)
 test-servers: checks build ## add the tests on real API servers
 	$(TEST) servers $(PACKAGES)
 test-race: checks build ## add the race detector too
@@ -120,10 +125,11 @@ compare-classes: checks build ## compare generated ClusterClasses with Cluster A
 	@$(WITH_PROGRAMS)
 	test/upstream/classes/run $(if $(SEED),-run TestClasses -seed $(SEED),-seeds $(or $(SEEDS),500))
 
+# STORY selects as RUN does, but without the long cases.
 e2e: images checks ## run the stories on containers, or any test or step (RUN=TestTalk/pool)
 	@hack/prerequisites tests
 	$(WITH_PROGRAMS) SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(if $(RUN),SLIPWAY_TEST_LONG=1)
-	run='$(or $(RUN),.*)' && test=$${run%%/*}
+	run='$(or $(RUN),$(STORY),.*)' && test=$${run%%/*}
 	$(LESS_GC) bin/checks test "-toolexec='$$PWD/hack/link-once'" -count=1 -timeout 4h -parallel 2 -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
 
 soak: RUN = TestSoak
@@ -134,7 +140,12 @@ soak: prometheus e2e ## take an application on hosts through operations and faul
 prometheus:
 	@hack/prerequisites prometheus
 
-# test/checks.yaml has the shards. The other targets here are names of some.
+# test/checks.yaml has the full tier and the shards. The targets after e2e-long are names of some.
+ci-full e2e-stale: export SLIPWAY_DOCKER_ISOLATED = true
+ci-full: checks ## run the full tier on the last commit; continues after a failure or an interruption
+	@bin/checks full
+e2e-stale: checks ## run the shard or step of the full tier that has waited longest, on the last commit
+	@bin/checks stale
 e2e-long: checks ## run the long tests, or those of SHARD=name; continues after a failure or an interruption
 	@bin/checks shards $(SHARD)
 e2e-hosts: SHARD = hosts hosts-care hosts-faults
@@ -219,7 +230,7 @@ bench-volumes: e2e ## measure the move of a volume against rsync over SSH
 bench-page: build $(WEB) ## measure the page with N clusters
 	@$(IN_BROWSER) test/bench.ts $(or $(N),1000)
 
-# .cache/homes has the management clusters of CI and of killed tests, whose hosts are containers too.
+# .cache/homes has the management clusters of CI and of killed tests, whose hosts are containers too. .cache/clone is left by a killed ci-full.
 clean: ## remove the clusters, the management cluster, its data and bin/
 	@reset() {
 		[ -e "$$1/settings.json" ] || return 0
@@ -228,7 +239,8 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 		bin/slipway reset --yes --home "$$@"
 	}
 	reset "$(HOME_DIR)"
-	for home in .cache/homes/*; do reset "$$home" --orphan; done
+	for home in .cache/{,clone/.cache/}homes/*; do reset "$$home" --orphan; done
+	[ ! -x .cache/clone/hack/prerequisites ] || .cache/clone/hack/prerequisites stop-engine
 	hack/prerequisites stop-engine
 	rm -rf bin .cache web/node_modules
 	echo "Kept images and their cache; make clean-images removes them."

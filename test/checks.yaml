@@ -1,25 +1,54 @@
 # SPDX-License-Identifier: Apache-2.0
-# The steps of CI and the shards of long tests, which hack/checks runs. CI fails for a test that no step has run, unless a shard
-# names it or it is excused.
+# The gate, the full tier and the shards of long tests, which hack/checks runs. The full tier fails for a test that none of its steps has
+# run, unless a shard names it or it is excused. test/passed.txt has their last passes; run make gen after you add or rename one.
 
-# Quick checks go first. The run ends if a required step fails. Steps beside the others get only spare processor time, so they
-# must have no deadlines in real time.
-ci:
+# .ci/run runs these steps for each change, and then one slot of the full tier. Quick checks go first. The run ends if a required step
+# fails. Steps beside the others get only spare processor time, so they must have no deadlines in real time.
+gate:
 - name: prerequisites
   required: true
-  run: for need in go images engine tests ignition; do hack/prerequisites $need; done; ! command -v micromamba >/dev/null || hack/prerequisites s3
+  run: &tools for need in go images engine tests ignition; do hack/prerequisites $need; done; ! command -v micromamba >/dev/null || hack/prerequisites s3
 - {name: build, run: make build, required: true}
 - {name: check, run: make check check-page site}
+- {name: test, run: make test}
 - {name: images, run: make images, required: true}
-- {name: simulation, run: make sim-mutants SEEDS=ci TRIES=5, beside: true}
-- {name: install, run: hack/module try-install, beside: true}
-- {name: test, run: make test WITH=all}
-- {name: page, run: make test-page}
-- {name: classes, run: make compare-classes SEEDS=20}
-- {name: spec, run: make e2e-upstream RUN=TestMachineDeploymentScale MEMORY=1}
-- {name: e2e, run: make e2e}
-- {name: quickstart, run: make quickstart}
-cleanup: {name: clean, run: make clean}
+- {name: simulation, run: make sim SEEDS=gate, beside: true}
+- name: servers
+  run: make test WITH=short,servers PACKAGES='./test/{compat,integration,api}'
+  tests: [test/compat TestData]
+- {name: production, run: make e2e STORY=TestProduction, tests: [test/e2e TestProduction]}
+- name: quickstart
+  run: &quickstart |
+    export SLIPWAY_HOME=$PWD/.cache/homes/quickstart
+    trap 'bin/slipway reset --yes' EXIT
+    make quickstart
+    env -u KUBECONFIG bin/slipway check cluster quickstart
+cleanup: {name: clean, run: SLIPWAY_HOME=$PWD/.cache/homes/ci make clean}
+
+# make ci-full runs these steps, each as a shard. A slot takes about five minutes.
+full:
+- {name: check, run: make check check-page site}
+- {name: test-program, prepare: *tools, run: "make test WITH=all PACKAGES='./{cmd,deploy,hack,api}/...'", slot: true}
+- {name: story-talk, run: make e2e STORY=TestTalk, slot: true}
+- {name: test-controllers, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{controllers,model,inmemory,system}/...'", slot: true}
+- {name: page, run: make test-page, slot: true}
+- {name: story-hosts, run: make e2e STORY=TestHosts, slot: true}
+- {name: test-commands, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{cli,page,operations,charts}/...'", slot: true}
+- {name: story-survival, run: make e2e STORY=TestSurvival, slot: true}
+- {name: test-engine, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{engine,management}/...'", slot: true}
+- {name: cluster-api, run: make compare-classes SEEDS=20; make e2e-upstream RUN=TestMachineDeploymentScale MEMORY=1, slot: true}
+- {name: story-manifests, run: make e2e STORY=TestManifests, slot: true}
+- name: test-nodes
+  prepare: *tools
+  run: make test WITH=all PACKAGES='./internal/{providers,nodeagent,nodeimage{,/network,/runtime},etcddata,volumedata}/...'
+  slot: true
+- {name: story-provider, run: make e2e STORY=TestProvider, slot: true}
+- {name: test-forecasts, prepare: *tools, run: make test WITH=all PACKAGES=./internal/simulate/..., slot: true}
+- {name: test-whole, prepare: *tools, run: "make test WITH=all PACKAGES='./test{,/upstream{,/helm,/v1beta1}}/...'"}
+- {name: story-production, run: make e2e STORY=TestProduction}
+- {name: quickstart, run: *quickstart}
+- {name: install, run: hack/module try-install}
+- {name: mutants, run: make sim-mutants SEEDS=ci TRIES=5}
 
 # A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e, and specs those of
 # test/upstream/specs. Another step lists its tests as "folder name", and fails unless they have run.

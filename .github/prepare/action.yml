@@ -20,5 +20,6 @@ runs:
       with:
         path: ~/.cache/slipway
         key: slipway-${{ inputs.shard || github.job }}-${{ hashFiles('internal/nodeimage/**', 'internal/nodeagent/**') }}
+        restore-keys: slipway-${{ inputs.shard || github.job }}- # a change of the agent keeps Kubernetes
     - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash

@@ -40,6 +40,16 @@ jobs:
         with:
           shard: ${{ matrix.shard }}
       - run: ${{ matrix.shard == 'engines' && 'sudo --preserve-env env "PATH=$PATH"' || '' }} make e2e-long SHARD=${{ matrix.shard }}
+  full:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # make check compares with earlier commits
+          persist-credentials: false
+      - uses: ./.github/prepare
+      - run: make ci-full
   govulncheck:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

@@ -19,11 +19,12 @@ type event struct {
 	Elapsed                                   float64
 }
 
-// result is the end of a test.
+// result is the end of a test, or of a package if it names no test.
 type result struct {
 	Package, Test string
 	Seconds       float64
 	Skipped       bool
+	Failed        bool
 	// Reason is the last line that a skipped test has printed.
 	Reason string
 	// Failure is the output of a test that has failed or never ended.
@@ -44,6 +45,7 @@ func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
 	end := func(ended result, failed bool) {
 		key := [2]string{ended.Package, ended.Test}
 		if failed {
+			ended.Failed = true
 			if ended.Failure = strings.Join(running[key], ""); !verbose {
 				fmt.Fprint(out, ended.Failure)
 			}
@@ -77,6 +79,8 @@ func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
 				ended.Reason = strings.TrimSpace(position.ReplaceAllString(printed[len(printed)-1], ""))
 			}
 			end(ended, e.Action == "fail")
+		case e.Action == "pass" || e.Action == "fail":
+			results = append(results, result{Package: e.Package, Seconds: e.Elapsed, Failed: e.Action == "fail"})
 		}
 		// A panic or a timeout ends a package before its tests.
 		if e.Test == "" && e.Action == "fail" || err != nil {
@@ -116,4 +120,24 @@ func printSkipped(out io.Writer, results []result) {
 			fmt.Fprintf(out, "    %s: %s\n", strings.TrimPrefix(path, "github.com/slipway-project/slipway/"), strings.Join(names, " "))
 		}
 	}
+}
+
+// counts returns one line for all tests and subtests. A package that has failed outside its tests counts as one failure.
+func counts(results []result) string {
+	passed, failed, skipped := 0, 0, 0
+	for _, r := range results {
+		switch {
+		case r.Test == "":
+			if r.Failed && !slices.ContainsFunc(results, func(test result) bool { return test.Failed && test.Package == r.Package && test.Test != "" }) {
+				failed++
+			}
+		case r.Failed:
+			failed++
+		case r.Skipped:
+			skipped++
+		default:
+			passed++
+		}
+	}
+	return fmt.Sprintf("%d passed, %d failed, %d skipped", passed, failed, skipped)
 }

@@ -34,6 +34,12 @@ func TestShowsFailuresAndSkips(t *testing.T) {
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Error(diff)
 	}
+	if got, want := counts(results), "1 passed, 2 failed, 1 skipped"; got != want {
+		t.Errorf("the counts are %q, want %q", got, want)
+	}
+	if got, want := counts([]result{{Package: "a"}, {Package: "b", Failed: true}}), "0 passed, 1 failed, 0 skipped"; got != want {
+		t.Errorf("a package that does not compile counts as %q, want %q", got, want)
+	}
 	out.Reset()
 	if printSkipped(&out, append(results, result{Package: "a", Test: "TestServer"})); out.Len() > 0 {
 		t.Errorf("a test that another run has passed is listed: %s", &out)

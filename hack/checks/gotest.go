@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -15,6 +16,9 @@ import (
 
 // resultsVariable names the file to which goTest appends its results.
 const resultsVariable = "SLIPWAY_TEST_RESULTS"
+
+// partVariable takes its place if the run is one of several, which printCounts then reports together.
+const partVariable = "SLIPWAY_TEST_PARTS"
 
 // goTest outlives signals, because the tests get them too, and print while they remove their servers and containers.
 func goTest(arguments []string) error {
@@ -29,8 +33,28 @@ func goTest(arguments []string) error {
 		return err
 	}
 	results := follow(events, os.Stdout, slices.Contains(arguments, "-v"))
-	printSkipped(os.Stdout, results)
-	return errors.Join(command.Wait(), appendResults(os.Getenv(resultsVariable), results))
+	file := os.Getenv(partVariable)
+	if file == "" {
+		printSkipped(os.Stdout, results)
+		file = os.Getenv(resultsVariable)
+	}
+	if err = command.Wait(); slices.ContainsFunc(results, func(r result) bool { return r.Failed }) {
+		err = errReported
+	}
+	return errors.Join(err, appendResults(file, results))
+}
+
+// printCounts ends the runs of go test that have written to the file of partVariable.
+func printCounts(withSkipped bool) error {
+	results, err := readResults(os.Getenv(partVariable))
+	if err != nil {
+		return err
+	}
+	if withSkipped {
+		printSkipped(os.Stdout, results)
+	}
+	fmt.Println(counts(results))
+	return appendResults(os.Getenv(resultsVariable), results)
 }
 
 func appendResults(path string, results []result) error {

@@ -14,8 +14,9 @@ import (
 const listFile = "test/checks.yaml"
 
 type list struct {
-	CI      []step
+	Gate    []step
 	Cleanup step
+	Full    []shard
 	Shards  []shard
 	Excused []excuse
 }
@@ -29,9 +30,12 @@ type step struct {
 
 type shard struct {
 	Name, Prepare string
-	Steps         []step
-	E2E, Specs    []string
-	FuzzTime      string
+	// Run is the only step of a shard.
+	Run        string
+	Slot       bool
+	Steps      []step
+	E2E, Specs []string
+	FuzzTime   string
 }
 
 type excuse struct{ Test, Reason, If string }
@@ -49,11 +53,17 @@ func readList(t *tree) (*list, error) {
 	if err := yaml.UnmarshalStrict(text, l); err != nil {
 		return nil, fmt.Errorf("%s: %w", listFile, err)
 	}
-	for i := range l.Shards {
-		s := &l.Shards[i]
-		s.expand(t)
-		if len(s.Steps) == 0 || slices.Index(l.shardNames(), s.Name) != i {
-			return nil, fmt.Errorf("%s: shard %q needs steps, and a name of its own", listFile, s.Name)
+	for _, shards := range [][]shard{l.Shards, l.Full} {
+		for i := range shards {
+			shards[i].expand(t)
+		}
+	}
+	for i, s := range l.all() {
+		if len(s.Steps) == 0 || slices.Index(namesOf(l.all()), s.Name) != i || len(strings.Fields(s.Name)) != 1 {
+			return nil, fmt.Errorf("%s: shard %q needs steps, and a word of its own as its name", listFile, s.Name)
+		}
+		if s.Slot && (s.Run == "" || len(s.Steps) > 1 || i < len(l.Shards)) {
+			return nil, fmt.Errorf("%s: %s is a slot, so it must be in the full tier and have only run", listFile, s.Name)
 		}
 		for _, name := range s.tests() {
 			if function, _, _ := strings.Cut(name[strings.Index(name, " ")+1:], "/"); !slices.Contains(t.tests, strings.Fields(name)[0]+" "+function) {
@@ -66,6 +76,9 @@ func readList(t *tree) (*list, error) {
 
 // expand makes each test a step, so that an interrupted shard repeats only one.
 func (s *shard) expand(t *tree) {
+	if s.Run != "" {
+		s.Steps = append(s.Steps, step{Run: s.Run})
+	}
 	for _, name := range s.E2E {
 		function, _, _ := strings.Cut(name, "/")
 		s.Steps = append(s.Steps, step{Name: name, Run: "make e2e RUN=" + name, Tests: slices.Compact([]string{"test/e2e " + function, "test/e2e " + name})})
@@ -87,8 +100,13 @@ func (s shard) tests() (names []string) {
 	return names
 }
 
-func (l *list) shardNames() (names []string) {
-	for _, s := range l.Shards {
+func (s shard) nameOf(step step) string { return strings.TrimSuffix(s.Name+"/"+step.Name, "/") }
+
+// all returns the shards, and then the steps of the full tier, which run as shards do.
+func (l *list) all() []shard { return slices.Concat(l.Shards, l.Full) }
+
+func namesOf(shards []shard) (names []string) {
+	for _, s := range shards {
 		names = append(names, s.Name)
 	}
 	return names

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command checks runs the steps of CI and the shards of long tests, which test/checks.yaml lists.
+// Command checks runs the gate, the full tier and the shards of long tests, which test/checks.yaml lists.
 //
-//	checks ci               runs the steps of CI, and fails for a test that neither they nor a shard run
-//	checks shards [NAME...] runs the steps of shards that have not passed with this tree, and prints a table
+//	checks gate             runs the steps of the gate and one rotating step of the full tier
+//	checks full             runs the full tier on the last commit, and fails for a test that neither it nor a shard runs
+//	checks shards [NAME...] runs shards in the checkout
+//	checks stale            runs the shard or step of the full tier that has waited longest, on the last commit
+//	checks table            gives test/passed.txt the rows of the list
 //	checks list             prints the names of the shards as JSON
 //	checks test ARGUMENT... runs go test, lists the skipped tests, and records the results for the other commands
+//	checks count [-skipped] prints the counts of several runs of checks test, after their skipped tests
+//
+// The commands full, shards and stale skip the steps that have passed with the same files, and record passes in test/passed.txt.
 package main
 
 import (
@@ -15,6 +21,8 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
+	"slices"
 	"syscall"
 )
 
@@ -34,25 +42,43 @@ func main() {
 }
 
 func run(ctx context.Context, command string, arguments []string) error {
-	if command == "test" {
-		return goTest(arguments)
-	}
-	tree, err := readTree(".")
-	if err != nil {
-		return err
-	}
-	list, err := readList(tree)
-	if err != nil {
-		return err
-	}
-	r := runner{tree: tree, out: os.Stdout}
 	switch command {
-	case "ci":
-		return r.runCI(ctx, list)
-	case "shards":
-		return r.runShards(ctx, list, arguments)
-	case "list":
-		return json.NewEncoder(os.Stdout).Encode(list.shardNames())
+	case "test":
+		return goTest(arguments)
+	case "count":
+		return printCounts(slices.Contains(arguments, "-skipped"))
 	}
-	return errors.New("give one of: ci, shards, list, test")
+	checkout, errCheckout := os.Getwd()
+	cache, errCache := os.UserCacheDir()
+	if err := errors.Join(errCheckout, errCache); err != nil {
+		return err
+	}
+	tree, err := readTree(checkout)
+	if err != nil {
+		return err
+	}
+	r := runner{tree: tree, checkout: checkout, slotFile: filepath.Join(cache, "slipway-tests", "slot"), out: os.Stdout}
+	return r.run(ctx, command, arguments)
+}
+
+func (r runner) run(ctx context.Context, command string, arguments []string) error {
+	l, err := readList(r.tree)
+	if err != nil {
+		return err
+	}
+	switch command {
+	case "gate":
+		return r.runGate(ctx, l)
+	case "full":
+		return r.runFull(ctx, l)
+	case "shards":
+		return r.runNamed(ctx, l, arguments)
+	case "stale":
+		return r.runStale(ctx, l)
+	case "table":
+		return r.updateTable(l)
+	case "list":
+		return json.NewEncoder(r.out).Encode(namesOf(l.Shards))
+	}
+	return errors.New("give one of: gate, full, shards, stale, table, list, test, count")
 }

@@ -3,11 +3,11 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -32,19 +32,34 @@ func TestInComment(t *testing.T) {}
 // checkout is a repository with two tests and a list.
 type checkout struct {
 	*testing.T
-	root string
+	root, slotFile string
 }
 
 func newCheckout(t *testing.T, list string) checkout {
 	t.Parallel()
-	c := checkout{t, t.TempDir()}
-	if output, err := exec.Command("git", "init", c.root).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, output)
-	}
+	c := checkout{t, t.TempDir(), filepath.Join(t.TempDir(), "slot")}
+	c.git("init")
 	for name, text := range map[string]string{"go.mod": "module example.com/m\n", "a/a_test.go": testSource, ".gitignore": "/.cache\n*.out\n", listFile: list} {
 		c.write(name, text)
 	}
+	c.commit()
 	return c
+}
+
+func (c checkout) git(arguments ...string) string {
+	c.Helper()
+	output, err := git(c.root, append([]string{"-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"}, arguments...)...)
+	if err != nil {
+		c.Fatal(err)
+	}
+	return output
+}
+
+// commit commits all files, and returns the name that the table uses.
+func (c checkout) commit() string {
+	c.git("add", "--all")
+	c.git("commit", "--allow-empty", "--no-verify", "--message=change")
+	return c.git("rev-parse", "--short=12", "HEAD")
 }
 
 func (c checkout) write(name, text string) {
@@ -67,24 +82,16 @@ func (o *output) Write(text []byte) (int, error) {
 	return o.Builder.Write(text)
 }
 
-// run returns the output. The first argument is ci or shards.
+// run returns the output of a command.
 func (c checkout) run(arguments ...string) (string, error) {
 	tree, err := readTree(c.root)
-	if err != nil {
-		return "", err
-	}
-	l, err := readList(tree)
 	if err != nil {
 		return "", err
 	}
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 	out := &output{interrupt: cancel}
-	if r := (runner{tree, out}); arguments[0] == "ci" {
-		err = r.runCI(ctx, l)
-	} else {
-		err = r.runShards(ctx, l, arguments[1:])
-	}
+	err = runner{tree: tree, checkout: c.root, slotFile: c.slotFile, out: out}.run(ctx, arguments[0], arguments[1:])
 	return out.String(), err
 }
 
@@ -110,12 +117,12 @@ func record(results string) string {
 func TestFailedRunEndsWithTheAssertion(t *testing.T) {
 	failure := `    a_test.go:4: noise\n` + strings.Repeat(`        more noise\n`, 50) + `    a_test.go:5: the assertion\n    a_test.go:4: noise\n`
 	c := newCheckout(t, `
-ci:
+gate:
 - {name: first, run: `+record(`{"Test": "TestOne", "Failure": "`+failure+`"}`)+`false'}
 - {name: lane, run: 'test $(nice) = 19 && echo $((6 * 7))th seed; false', beside: true}
 - {name: later, run: seq 1000}
 cleanup: {name: clean, run: seq 1000; touch cleaned.out}`)
-	if end := c.expect("ci", false, "FAILED first: exit status 1 a TestOne a_test.go:5: the assertion FAILED lane", "42th seed"); strings.Contains(end, "noise") {
+	if end := c.expect("gate", false, "FAILED first: exit status 1 a TestOne a_test.go:5: the assertion FAILED lane", "42th seed"); strings.Contains(end, "noise") {
 		t.Errorf("the summary has logs: %s", end)
 	}
 	if _, err := os.Stat(filepath.Join(c.root, "cleaned.out")); err != nil {
@@ -131,35 +138,40 @@ func TestLogsOfHelpersHideNoAssertion(t *testing.T) {
 	}
 	for name, failure := range map[string]string{"in a loop": loop + assertion + loop, "at the end": sequence + assertion} {
 		t.Run(name, func(t *testing.T) {
-			c := newCheckout(t, "ci: [{name: test, run: "+record(`{"Test": "TestOne", "Failure": "`+failure+`"}`)+"false'}]")
-			c.expect("ci", false, "FAILED test", "5: the assertion")
+			c := newCheckout(t, "gate: [{name: test, run: "+record(`{"Test": "TestOne", "Failure": "`+failure+`"}`)+"false'}]")
+			c.expect("gate", false, "FAILED test", "5: the assertion")
 		})
 	}
 }
 
 func TestLogsOfParentHideNoAssertion(t *testing.T) {
 	const results = `{"Test": "TestOne/step", "Failure": "    a_test.go:5: the assertion\n"}, {"Test": "TestOne", "Failure": "    a_test.go:4: noise\n"}`
-	c := newCheckout(t, "ci: [{name: test, run: "+record(results)+"false'}]")
-	if end := c.expect("ci", false, "TestOne/step a_test.go:5: the assertion"); strings.Contains(end, "noise") {
+	c := newCheckout(t, "gate: [{name: test, run: "+record(results)+"false'}]")
+	if end := c.expect("gate", false, "TestOne/step a_test.go:5: the assertion"); strings.Contains(end, "noise") {
 		t.Errorf("the summary has logs: %s", end)
 	}
 }
 
 func TestEveryTestRunsSomewhere(t *testing.T) {
 	const shard = "\nshards: [{name: long, steps: [{name: a, tests: [a TestLong]}]}]"
-	ci := func(results string) string { return "ci: [{name: test, run: " + record(results) + "'}]" }
-	skipped := ci(`{"Test": "TestOne"}, {"Test": "TestOne/sub", "Skipped": true, "Reason": "needs root"}`) + shard
+	full := func(results string) string { return "full: [{name: test, run: " + record(results) + "'}]" }
+	skipped := full(`{"Test": "TestOne"}, {"Test": "TestOne/sub", "Skipped": true, "Reason": "needs root"}`) + shard
 	for name, test := range map[string]struct{ list, want string }{
-		"in a shard":      {ci(`{"Test": "TestOne"}`) + shard, "PASS"},
-		"never selected":  {ci(`{"Test": "TestOne"}`), "a TestLong: no step selects it"},
+		"in a shard":      {full(`{"Test": "TestOne"}`) + shard, "test passed 1/1"},
+		"never selected":  {full(`{"Test": "TestOne"}`), "a TestLong: no step selects it"},
 		"skipped subtest": {skipped, "a TestOne/sub: needs root"},
-		"excused":         {skipped + "\nexcused: [{reason: root, if: 'true'}]", "PASS"},
+		"excused":         {skipped + "\nexcused: [{reason: root, if: 'true'}]", "test passed 1/1"},
 		"not excused":     {skipped + "\nexcused: [{reason: root, if: 'false'}]", "a TestOne/sub: needs root"},
-		"excused by name": {ci(`{"Test": "TestOne"}`) + "\nexcused: [{test: a TestLong}]", "PASS"},
+		"excused by name": {full(`{"Test": "TestOne"}`) + "\nexcused: [{test: a TestLong}]", "test passed 1/1"},
 		"another name":    {skipped + "\nexcused: [{test: a TestLong}]", "a TestOne/sub: needs root"},
 		"renamed":         {strings.Replace(shard, "TestLong", "TestGone", 1), `"a TestGone", which does not exist`},
 	} {
-		t.Run(name, func(t *testing.T) { newCheckout(t, test.list).expect("ci", test.want == "PASS", test.want) })
+		t.Run(name, func(t *testing.T) {
+			c := newCheckout(t, test.list)
+			for range 2 { // the second run has the results of the first
+				c.expect("full", test.want == "test passed 1/1", test.want)
+			}
+		})
 	}
 }
 
@@ -206,10 +218,18 @@ func TestCommittedList(t *testing.T) {
 	if err != nil {
 		t.Skipf("needs a Git checkout: %v", err)
 	}
-	if _, err := readList(tree); err != nil {
-		t.Error(err)
+	l, err := readList(tree)
+	if err != nil {
+		t.Fatal(err)
 	}
 	if _, err := tree.hash(); err != nil {
 		t.Error(err)
+	}
+	passes, err := runner{checkout: tree.root}.readTable(l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, _ := tree.read(tableFile); !bytes.Equal(text, passes.format()) {
+		t.Errorf("%s lacks the rows of %s, or was edited; run make gen", tableFile, listFile)
 	}
 }

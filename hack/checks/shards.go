@@ -4,77 +4,95 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
-
-	"github.com/slipway-project/slipway/internal/system/files"
 )
 
-const (
-	passedFile = ".cache/shards.json"
-	// stepLimit ends a step that hangs.
-	stepLimit = 90 * time.Minute
-)
+// stepLimit ends a step that hangs.
+const stepLimit = 90 * time.Minute
 
-// passed has the steps that have passed, by "shard/step".
-type passed map[string]pass
-
-type pass struct {
-	Tree    string
-	Seconds float64
+// report is the end of a run of shards.
+type report struct {
+	// outcomes are those of this run. results also has those of the steps that passed earlier.
+	outcomes []outcome
+	results  []result
+	rows     string
+	// complete is true if all steps have passed.
+	complete bool
+	// repeated is true if no step had to run, and unrecorded if a pass belongs to no commit.
+	repeated, unrecorded bool
 }
 
-// runShards runs the named shards, or all.
-func (r runner) runShards(ctx context.Context, l *list, names []string) error {
+// runNamed runs the named shards and steps of the full tier in the checkout, or else all shards.
+func (r runner) runNamed(ctx context.Context, l *list, names []string) error {
+	shards := l.Shards
+	if len(names) > 0 {
+		shards = slices.DeleteFunc(l.all(), func(s shard) bool { return !slices.Contains(names, s.Name) })
+	}
 	for _, name := range names {
-		if !slices.Contains(l.shardNames(), name) {
-			return fmt.Errorf("there is no shard %q; the shards are: %s", name, strings.Join(l.shardNames(), " "))
+		if !slices.Contains(namesOf(shards), name) {
+			return fmt.Errorf("there is no shard %q; the shards are: %s\nThe steps of the full tier are: %s",
+				name, strings.Join(namesOf(l.Shards), " "), strings.Join(namesOf(l.Full), " "))
 		}
 	}
-	shards := slices.DeleteFunc(l.Shards, func(s shard) bool { return len(names) > 0 && !slices.Contains(names, s.Name) })
-	hash, err := r.tree.hash()
+	done, err := r.runShards(ctx, l, shards)
 	if err != nil {
 		return err
 	}
-	done := passed{}
-	if text, err := r.tree.read(passedFile); err != nil || json.Unmarshal(text, &done) != nil {
-		done = passed{} // all steps run
-	}
-	var all []outcome
-	rows := "SHARD\tRESULT\tSTEPS\tFROM EARLIER RUNS\tMINUTES\n"
-	for _, s := range shards {
-		missing := slices.DeleteFunc(slices.Clone(s.Steps), func(step step) bool { return done[s.Name+"/"+step.Name].Tree == hash })
-		outcomes, err := r.runShard(ctx, s, missing, done, hash)
-		if err != nil {
-			return err
-		}
-		all = append(all, outcomes...)
-		rows += s.row(outcomes, done, hash, len(s.Steps)-len(missing))
-	}
-	fmt.Fprintln(r.out, "\n== summary")
-	failure := r.printFailures(slices.DeleteFunc(all, func(o outcome) bool { return o.interrupted }))
-	table := tabwriter.NewWriter(r.out, 0, 0, 3, ' ', 0)
-	fmt.Fprint(table, rows)
-	if failure == nil && ctx.Err() != nil {
-		failure = errReported
-	}
-	if failure != nil {
-		defer fmt.Fprintln(r.out, "The same command continues with the steps that have not passed.")
-	} else if len(all) == 0 {
-		defer fmt.Fprintf(r.out, "All steps have passed with this tree. To repeat them: rm %s\n", passedFile)
-	}
-	return errors.Join(failure, table.Flush())
+	return r.printReport(done)
 }
 
-// runShard records each pass at once, so that not even SIGKILL loses it.
-func (r runner) runShard(ctx context.Context, s shard, missing []step, done passed, hash string) (outcomes []outcome, err error) {
+// runStale runs the shard or the step of the full tier that has waited longest, on the last commit.
+func (r runner) runStale(ctx context.Context, l *list) error {
+	return r.inClone(ctx, l.Cleanup, func(r runner, l *list) (*report, error) {
+		passes, err := r.readTable(l)
+		if err != nil {
+			return nil, err
+		}
+		stalest := passes.stalest()
+		fmt.Fprintf(r.out, "The one that has waited longest is %s.\n", stalest)
+		return r.runShards(ctx, l, slices.DeleteFunc(l.all(), func(s shard) bool { return s.Name != stalest.name }))
+	})
+}
+
+// runShards runs the steps that have not passed with this tree, and enters each complete shard into the table.
+func (r runner) runShards(ctx context.Context, l *list, shards []shard) (*report, error) {
+	p, err := r.readProgress()
+	if err != nil {
+		return nil, err
+	}
+	done := &report{complete: true, rows: "SHARD\tRESULT\tSTEPS\tFROM EARLIER RUNS\tMINUTES\n"}
+	for _, s := range shards {
+		earlier := len(p.passesOf(s))
+		outcomes, err := r.runShard(ctx, s, p)
+		if err != nil {
+			return nil, err
+		}
+		passes := p.passesOf(s)
+		sum := sumOf(passes)
+		done.outcomes, done.results = append(done.outcomes, outcomes...), append(done.results, sum.Results...)
+		done.rows += fmt.Sprintf("%s\t%s\t%d/%d\t%d\t%.1f\n", s.Name, s.verdict(len(passes), outcomes), len(passes), len(s.Steps), earlier, sum.Seconds/60)
+		if len(passes) < len(s.Steps) {
+			done.complete = false
+			continue
+		}
+		commit := r.tree.commitWith(p.tree)
+		if commit == "" {
+			done.unrecorded = true
+		} else if err := r.updateTable(l, row{s.Name, commit, sum.Ended, sum.Seconds / 60}); err != nil {
+			return nil, err
+		}
+	}
+	done.repeated = done.complete && len(done.outcomes) == 0
+	return done, nil
+}
+
+func (r runner) runShard(ctx context.Context, s shard, p *progress) (outcomes []outcome, err error) {
+	missing := slices.DeleteFunc(slices.Clone(s.Steps), func(step step) bool { return p.has(s.nameOf(step)) })
 	if len(missing) > 0 && s.Prepare != "" {
 		missing = slices.Insert(missing, 0, step{Name: "prepare", Run: s.Prepare, Required: true})
 	}
@@ -82,43 +100,60 @@ func (r runner) runShard(ctx context.Context, s shard, missing []step, done pass
 		if ctx.Err() != nil {
 			break
 		}
-		step.Name = s.Name + "/" + step.Name
+		step.Name = s.nameOf(step)
 		limited, cancel := context.WithTimeoutCause(ctx, stepLimit, fmt.Errorf("it has taken %s", stepLimit))
 		o := r.runStep(limited, step)
 		cancel()
 		o.interrupted = o.failed() && ctx.Err() != nil
-		if outcomes = append(outcomes, o); o.failed() {
-			if step.Required {
-				break
-			}
-			continue
+		outcomes = append(outcomes, o)
+		if o.failed() && step.Required {
+			break
 		}
-		done[step.Name] = pass{hash, o.wall.Seconds()}
-		text, _ := json.MarshalIndent(done, "", "  ")
-		path := filepath.Join(r.tree.root, passedFile)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), files.Replace(path, text, 0o644)); err != nil {
-			return outcomes, err
+		if !o.failed() {
+			if err := p.add(o); err != nil {
+				return outcomes, err
+			}
 		}
 	}
 	return outcomes, nil
 }
 
-// row returns the shard's line of the table. Its minutes count the steps that have passed, without the preparation.
-func (s shard) row(outcomes []outcome, done passed, hash string, earlier int) string {
-	count, seconds := 0, 0.0
-	for _, step := range s.Steps {
-		if pass := done[s.Name+"/"+step.Name]; pass.Tree == hash {
-			count, seconds = count+1, seconds+pass.Seconds
-		}
-	}
-	result := "interrupted"
+func (s shard) verdict(passed int, outcomes []outcome) string {
 	switch {
-	case count == len(s.Steps):
-		result = "passed"
+	case passed == len(s.Steps):
+		return "passed"
 	case slices.ContainsFunc(outcomes, func(o outcome) bool { return o.failed() && !o.interrupted }):
-		result = "FAILED"
+		return "FAILED"
 	case len(outcomes) == 0:
-		result = "not started"
+		return "not started"
 	}
-	return fmt.Sprintf("%s\t%s\t%d/%d\t%d\t%.1f\n", s.Name, result, count, len(s.Steps), earlier, seconds/60)
+	return "interrupted"
+}
+
+// printReport returns an error unless all steps have passed. The minutes count the steps that have passed, without the preparation.
+func (r runner) printReport(done *report) error {
+	fmt.Fprintln(r.out, "\n== summary")
+	if slices.ContainsFunc(done.outcomes, func(o outcome) bool { return len(o.results) > 0 }) {
+		printTimes(r.out, done.outcomes)
+		fmt.Fprintln(r.out)
+	}
+	failure := r.printFailures(slices.DeleteFunc(done.outcomes, func(o outcome) bool { return o.interrupted }))
+	table := tabwriter.NewWriter(r.out, 0, 0, 3, ' ', 0)
+	fmt.Fprint(table, done.rows)
+	if err := table.Flush(); err != nil {
+		return errors.Join(failure, err)
+	}
+	if done.unrecorded {
+		fmt.Fprintf(r.out, "%s is unchanged, because no commit has the tested files. Commit them as they were, and repeat this command.\n", tableFile)
+	} else if changed, _ := git(r.checkout, "status", "--porcelain", "--", tableFile); changed != "" {
+		fmt.Fprintf(r.out, "%s has new passes; commit it.\n", tableFile)
+	}
+	switch {
+	case !done.complete:
+		fmt.Fprintln(r.out, "The same command continues with the steps that have not passed.")
+		return errReported
+	case done.repeated:
+		fmt.Fprintf(r.out, "All steps have passed with this tree. To repeat them: rm %s\n", progressFile)
+	}
+	return failure
 }

@@ -20,8 +20,13 @@ import (
 const cleanupTime = 150 * time.Second
 
 type runner struct {
+	// tree is where the steps run: the user's checkout, or a clone of it.
 	tree *tree
-	out  io.Writer
+	// checkout is the user's folder, which has the progress and the table of passes.
+	checkout string
+	// slotFile is outside the checkout, because each run of the gate has a fresh clone.
+	slotFile string
+	out      io.Writer
 }
 
 // outcome is the end of a step.
@@ -32,8 +37,25 @@ type outcome struct {
 	interrupted bool
 	wall, cpu   time.Duration
 	log         string
-	// results name their packages by folder.
+	// results and costs name their packages by folder.
 	results []result
+	costs   map[string]cost
+}
+
+func (o outcome) failed() bool { return o.problem != "" }
+
+func (o outcome) cost() (sum cost) {
+	for _, c := range o.costs {
+		sum = sum.plus(c)
+	}
+	return sum
+}
+
+func resultsOf(outcomes []outcome) (results []result) {
+	for _, o := range outcomes {
+		results = append(results, o.results...)
+	}
+	return results
 }
 
 // lowestPriority also sets the priority of the session, because Linux may share the processors between sessions first.
@@ -59,7 +81,7 @@ func (r runner) runStep(ctx context.Context, s step) (o outcome) {
 	}
 	fmt.Fprintf(r.out, "\n== %s: %s\n", s.Name, strings.TrimSpace(s.Run))
 	command := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	command.Dir, command.Env = r.tree.root, append(os.Environ(), resultsVariable+"="+results)
+	command.Dir, command.Env = r.tree.root, append(os.Environ(), resultsVariable+"="+results, meterVariable+"="+folder)
 	command.Stdout, command.Stderr, command.SysProcAttr = output, output, &syscall.SysProcAttr{Setsid: true}
 	// After SIGTERM, go test would not wait for its tests to clean up.
 	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGINT) }
@@ -67,7 +89,9 @@ func (r runner) runStep(ctx context.Context, s step) (o outcome) {
 
 	start, busy := time.Now(), busyTime()
 	err = command.Run()
-	o.wall, o.cpu, o.log = time.Since(start), busyTime()-busy, log.String()
+	o.wall, o.cpu, o.log = time.Since(start), busyTime().normal-busy.normal, log.String()
+	o.costs = r.tree.readMeter(folder)
+	o.cpu += o.cost().low
 	if state := command.ProcessState; s.Beside && state != nil {
 		o.cpu = state.UserTime() + state.SystemTime()
 	}
@@ -101,10 +125,9 @@ func (r runner) addResults(o *outcome, file string) {
 	}
 }
 
-// busyTime returns the processor time of the whole machine, which includes containers, without that at low priority.
-func busyTime() time.Duration {
-	text, _ := os.ReadFile("/proc/stat")
-	var user, nice, system int64
-	_, _ = fmt.Sscanf(string(text), "cpu %d %d %d", &user, &nice, &system)
-	return time.Duration(user+system) * 10 * time.Millisecond
+// cleanUp runs a step also after an interruption.
+func (r runner) cleanUp(ctx context.Context, s step) outcome {
+	cleaning, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTime)
+	defer cancel()
+	return r.runStep(cleaning, s)
 }

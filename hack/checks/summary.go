@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -14,13 +13,10 @@ import (
 )
 
 const (
-	slowestTests = 30
 	// failureLines keeps the failures within the last 40 lines, which is all that some services show of a log.
 	failureLines = 34
 	lineLength   = 400
 )
-
-func (o outcome) failed() bool { return o.problem != "" }
 
 var resultLine = regexp.MustCompile(`(?m)^(ok|FAIL|panic:|--- FAIL:)[ \t].*\n`)
 
@@ -29,27 +25,6 @@ func printResultLines(out io.Writer, outcomes []outcome) {
 	for _, o := range outcomes {
 		fmt.Fprint(out, strings.Join(resultLine.FindAllString(o.log, -1), ""))
 	}
-}
-
-func printTimes(out io.Writer, outcomes []outcome) {
-	var tests []result
-	for _, o := range outcomes {
-		tests = append(tests, slices.DeleteFunc(slices.Clone(o.results), func(r result) bool { return r.Test == "" || strings.Contains(r.Test, "/") })...)
-	}
-	slices.SortStableFunc(tests, func(a, b result) int { return cmp.Compare(b.Seconds, a.Seconds) })
-	fmt.Fprintf(out, "\n%8s  %s\n", "SECONDS", "SLOWEST TESTS")
-	for _, test := range tests[:min(len(tests), slowestTests)] {
-		fmt.Fprintf(out, "%8.0f  %s\n", test.Seconds, test.name())
-	}
-	fmt.Fprintf(out, "\n%8s  %8s  %s\n", "SECONDS", "CPU", "STEP")
-	for _, o := range outcomes {
-		name := o.Name
-		if o.Beside {
-			name += " (beside the others)"
-		}
-		fmt.Fprintf(out, "%8.0f  %8.0f  %s\n", o.wall.Seconds(), o.cpu.Seconds(), name)
-	}
-	fmt.Fprintln(out)
 }
 
 // printFailures prints the causes of the failed steps, and returns errReported if there are any.

@@ -34,12 +34,24 @@ var (
 	testName   = regexp.MustCompile(`^(Test|Fuzz)($|[^a-z])`)
 )
 
-func readTree(root string) (*tree, error) {
-	list, err := exec.Command("git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
+// git returns the output of a command without its last line break.
+func git(folder string, arguments ...string) (string, error) {
+	var problems strings.Builder
+	command := exec.Command("git", arguments...)
+	command.Dir, command.Stderr = folder, &problems
+	output, err := command.Output()
 	if err != nil {
-		return nil, fmt.Errorf("list the files with Git: %w", err)
+		return "", fmt.Errorf("git %s: %w: %s", strings.Join(arguments, " "), err, strings.TrimSpace(problems.String()))
 	}
-	t := &tree{root: root, files: strings.FieldsFunc(string(list), func(r rune) bool { return r == 0 }), modules: map[string]string{}}
+	return strings.TrimSuffix(string(output), "\n"), nil
+}
+
+func readTree(root string) (*tree, error) {
+	list, err := git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	if err != nil {
+		return nil, err
+	}
+	t := &tree{root: root, files: strings.FieldsFunc(list, func(r rune) bool { return r == 0 }), modules: map[string]string{}}
 	for _, file := range t.files {
 		if strings.Contains(file, "testdata/") || path.Base(file) != "go.mod" && !strings.HasSuffix(file, "_test.go") {
 			continue
@@ -88,7 +100,29 @@ func (t *tree) folder(importPath string) string {
 	return importPath
 }
 
-// hash identifies the contents. A corrected page of the manual does not repeat hours of tests.
+// commit returns the last commit, or nothing if the files that hash covers differ from it.
+func (t *tree) commit() string {
+	changes, err := git(t.root, "status", "--porcelain", "--untracked-files=all", "--", ".", ":!*.md", ":!"+tableFile)
+	if err != nil || changes != "" {
+		return ""
+	}
+	commit, _ := git(t.root, "rev-parse", "--short=12", "HEAD") // a new repository has none
+	return commit
+}
+
+// commitWith is commit, if the files still have a hash.
+func (t *tree) commitWith(hash string) string {
+	now, err := readTree(t.root)
+	if err != nil {
+		return ""
+	}
+	if got, err := now.hash(); err != nil || got != hash {
+		return ""
+	}
+	return now.commit()
+}
+
+// hash identifies the contents. Neither a corrected page of the manual nor a recorded pass repeats hours of tests.
 func (t *tree) hash() (string, error) {
 	var sum [sha256.Size]byte
 	for _, file := range t.files {
@@ -96,7 +130,7 @@ func (t *tree) hash() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if text == nil || strings.HasSuffix(file, ".md") {
+		if text == nil || strings.HasSuffix(file, ".md") || file == tableFile {
 			continue
 		}
 		// The order of the files changes with git add.

@@ -4,6 +4,7 @@ package sourcetree
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,5 +22,21 @@ func TestDocumentedTargetsExist(t *testing.T) {
 	}
 	if found == 0 {
 		t.Error("no page names a target")
+	}
+}
+
+func TestShortTestsCoverEachLayer(t *testing.T) {
+	var listed []string
+	for line := range strings.Lines(read(t, "test/short.txt")) {
+		if !strings.HasPrefix(line, "#") {
+			listed = append(listed, strings.TrimPrefix(strings.TrimPrefix(line, "./"), module+"/"))
+		}
+	}
+	tests := files(t, func(path string) bool { return strings.HasSuffix(path, "_test.go") })
+	for _, folder := range layout(t) {
+		hasTests := slices.ContainsFunc(tests, func(path string) bool { return strings.HasPrefix(path, folder+"/") })
+		if hasTests && !slices.ContainsFunc(listed, func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line)+"/", folder+"/") }) {
+			t.Errorf("test/short.txt has no package of %s", folder)
+		}
 	}
 }
