@@ -14,8 +14,10 @@ gate:
 - {name: images, run: make images, required: true}
 - {name: simulation, run: make sim SEEDS=gate, beside: true}
 - name: servers
-  run: make test WITH=short,servers PACKAGES='./test/{compat,integration,api}'
-  tests: [test/compat TestData]
+  run: |
+    make test WITH=short,containers PACKAGES='./test/{compat,integration,api}'
+    make test WITH=servers PACKAGES='./cmd/slipway -run "TestUpStatusAndDown|TestClusterInMemory|TestRightsInOneNamespace"'
+  tests: [test/compat TestData, test/compat TestVolumeBackups, cmd/slipway TestUpStatusAndDown, cmd/slipway TestClusterInMemory, cmd/slipway TestRightsInOneNamespace]
 - {name: production, run: make e2e STORY=TestProduction, tests: [test/e2e TestProduction]}
 - name: quickstart
   run: &quickstart |
