@@ -43,21 +43,22 @@ prerequisites: go
 build: go ## build bin/slipway
 	@$(FAST_GO) build -ldflags "-s -w -X main.version=$$(git describe --tags --always --dirty 2>/dev/null || echo dev)" -o bin/slipway ./cmd/slipway
 
+QUICKSTART_KUBECONFIG := bin/quickstart.kubeconfig
 quickstart: prerequisites build ## start a management cluster and create the cluster "quickstart" with three nodes
 	@unset KUBECONFIG
 	bin/slipway up --detach >/dev/null
 	bin/slipway create cluster quickstart --kubernetes-version $(VERSION) --worker-machine-count 2 --wait >/dev/null
 	ln -sfn "$$(bin/slipway image binaries --kubernetes-version $(VERSION))/kubectl" bin/kubectl
-	(umask 077 && bin/slipway get kubeconfig quickstart >bin/quickstart.kubeconfig)
+	(umask 077 && bin/slipway get kubeconfig quickstart >$(QUICKSTART_KUBECONFIG))
 	printf '\n'
-	bin/kubectl --kubeconfig bin/quickstart.kubeconfig get nodes
+	bin/kubectl --kubeconfig $(QUICKSTART_KUBECONFIG) get nodes
 	printf '%s\n' '' \
-		"Kubeconfig of the cluster: $$PWD/bin/quickstart.kubeconfig" \
+		"Kubeconfig of the cluster: $$PWD/$(QUICKSTART_KUBECONFIG)" \
 		"Try next:" \
 		"  export PATH=$$PWD/bin:\$$PATH KUBECONFIG=$(HOME_DIR)/kubeconfig" \
 		"  slipway describe cluster quickstart                               # its objects and their state" \
 		"  slipway scale cluster quickstart --workers 3                      # add a worker" \
-		"  kubectl --kubeconfig bin/quickstart.kubeconfig get nodes --watch  # end it with Ctrl-C" \
+		"  kubectl --kubeconfig $(QUICKSTART_KUBECONFIG) get nodes --watch  # end it with Ctrl-C" \
 		"  slipway delete cluster quickstart --wait" \
 		"make clean removes the clusters and their data."
 
@@ -142,6 +143,7 @@ prometheus:
 
 # test/checks.yaml has the full tier and the shards. The targets after e2e-long are names of some.
 ci-full e2e-stale: export SLIPWAY_DOCKER_ISOLATED = true
+ci-full e2e-stale: export SLIPWAY_FROM ?= source
 ci-full: checks ## run the full tier on the last commit; continues after a failure or an interruption
 	@bin/checks full
 e2e-stale: checks ## run the shard or step of the full tier that has waited longest, on the last commit
@@ -232,7 +234,10 @@ bench-page: build $(WEB) ## measure the page with N clusters
 
 # .cache/homes has the management clusters of CI and of killed tests, whose hosts are containers too. .cache/clone is left by a killed ci-full.
 clean: ## remove the clusters, the management cluster, its data and bin/
-	@reset() {
+	@if [ -e .cache/clone.lock ] && command -v flock >/dev/null && ! flock -n .cache/clone.lock true; then
+		echo "make ci-full or make e2e-stale is running in this checkout; stop it first." >&2; exit 1
+	fi
+	reset() {
 		[ -e "$$1/settings.json" ] || return 0
 		if [ -e "$$1/container-engine.json" ] || [ $$# = 2 ]; then hack/prerequisites engine; fi
 		bin/slipway reset --help 2>/dev/null | grep -- --orphan >/dev/null || $(FAST_GO) build -o bin/slipway ./cmd/slipway

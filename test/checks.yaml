@@ -18,19 +18,21 @@ gate:
     make test WITH=short,containers PACKAGES='./test/{compat,integration,api}'
     make test WITH=servers PACKAGES='./cmd/slipway -run "TestUpStatusAndDown|TestClusterInMemory|TestRightsInOneNamespace"'
   tests: [test/compat TestData, test/compat TestVolumeBackups, cmd/slipway TestUpStatusAndDown, cmd/slipway TestClusterInMemory, cmd/slipway TestRightsInOneNamespace]
-- {name: production, run: make e2e STORY=TestProduction, tests: [test/e2e TestProduction]}
+- name: production
+  run: make e2e STORY='TestProduction|TestSeeds.*' # the latter keep the steps of the soak's seeds
+  tests: [test/e2e TestProduction, test/e2e TestSeedsKeepTheirSteps]
 - name: quickstart
   run: &quickstart |
     export SLIPWAY_HOME=$PWD/.cache/homes/quickstart
     trap 'bin/slipway reset --yes' EXIT
-    make quickstart
+    make quickstart QUICKSTART_KUBECONFIG=.cache/quickstart.kubeconfig
     env -u KUBECONFIG bin/slipway check cluster quickstart
 cleanup: {name: clean, run: SLIPWAY_HOME=$PWD/.cache/homes/ci make clean}
 
-# make ci-full runs these steps, each as a shard. A slot takes about five minutes.
+# make ci-full runs these steps, each as a shard. A changed page repeats only the steps and shards with markdown.
 full:
-- {name: check, run: make check check-page site}
-- {name: test-program, prepare: *tools, run: "make test WITH=all PACKAGES='./{cmd,deploy,hack,api}/...'", slot: true}
+- {name: check, run: make check check-page site, markdown: true}
+- {name: test-program, prepare: *tools, run: "make test WITH=all PACKAGES='./{cmd,deploy,hack,api}/...'", slot: true, markdown: true}
 - {name: story-talk, run: make e2e STORY=TestTalk, slot: true}
 - {name: test-controllers, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{controllers,model,inmemory,system}/...'", slot: true}
 - {name: page, run: make test-page, slot: true}
@@ -46,7 +48,7 @@ full:
   slot: true
 - {name: story-provider, run: make e2e STORY=TestProvider, slot: true}
 - {name: test-forecasts, prepare: *tools, run: make test WITH=all PACKAGES=./internal/simulate/..., slot: true}
-- {name: test-whole, prepare: *tools, run: "make test WITH=all PACKAGES='./test{,/upstream{,/helm,/v1beta1}}/...'"}
+- {name: test-whole, prepare: *tools, run: "make test WITH=all PACKAGES='./test{,/upstream{,/helm,/v1beta1}}/...'", markdown: true}
 - {name: story-production, run: make e2e STORY=TestProduction}
 - {name: quickstart, run: *quickstart}
 - {name: install, run: hack/module try-install}
@@ -155,6 +157,7 @@ shards:
   prepare: make images && hack/prerequisites tests
   e2e: [TestCharts]
 - name: manual
+  markdown: true
   prepare: make images from-images && hack/prerequisites prometheus
   e2e: [TestTutorial, TestProductionPath]
   steps:

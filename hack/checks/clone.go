@@ -26,7 +26,7 @@ func (r runner) inClone(ctx context.Context, cleanup step, run func(runner, *lis
 	if _, err := os.Stat(filepath.Join(folder, listFile)); err == nil {
 		inside.tree = &tree{root: folder}
 		if o := inside.cleanUp(ctx, cleanup); o.failed() {
-			return fmt.Errorf("clean up after an earlier run in %s: %s", folder, o.problem)
+			return fmt.Errorf("clean up after an earlier run in %s: %s; run make clean, and repeat this command", folder, o.problem)
 		}
 	}
 	if inside.tree, err = r.tree.clone(folder); err != nil {
@@ -36,7 +36,7 @@ func (r runner) inClone(ctx context.Context, cleanup step, run func(runner, *lis
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.out, "Testing the last commit, %s, in %s. You can edit this checkout meanwhile.\n", inside.tree.commit(), cloneFolder)
+	fmt.Fprintf(r.out, "Testing the last commit, %s, in %s. You can edit this checkout meanwhile.\n", inside.tree.commit(false), cloneFolder)
 	done, err := run(inside, l)
 	cleaned := inside.cleanUp(ctx, l.Cleanup)
 	if err != nil {

@@ -36,7 +36,7 @@ func (r runner) runGate(ctx context.Context, l *list) error {
 	outcomes, slotRan := r.runSteps(ctx, l.Gate), false
 	switch {
 	case slot == nil || slices.ContainsFunc(outcomes, func(o outcome) bool { return o.Required && o.failed() }):
-	case time.Since(start) > limit/2: // the caches were empty, so the slot would compile too
+	case !slot.Required && time.Since(start) > limit/2: // the caches were empty, so the slot would compile too
 		fmt.Fprintf(r.out, "\n== %s: left for the next run, because this one has used half of its limit\n", slot.Name)
 	default:
 		outcomes, slotRan = append(outcomes, r.runStep(ctx, *slot)), true

@@ -31,8 +31,10 @@ type step struct {
 type shard struct {
 	Name, Prepare string
 	// Run is the only step of a shard.
-	Run        string
-	Slot       bool
+	Run  string
+	Slot bool
+	// Markdown is true if the shard tests pages.
+	Markdown   bool
 	Steps      []step
 	E2E, Specs []string
 	FuzzTime   string

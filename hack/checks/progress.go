@@ -5,7 +5,6 @@ package main
 import (
 	"encoding/json"
 	"errors"
-	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -18,10 +17,16 @@ const progressFile = ".cache/shards.json"
 // progress has the steps that have passed with a tree, so that an interrupted run can continue.
 type progress struct {
 	path string
-	// tree is the hash of the tested files.
-	tree   string
-	passes map[string]pass
+	// code is the state of the tested files without Markdown, and all that with it.
+	code, all state
+	passes    map[string]pass
 }
+
+// state has no commit if the files are uncommitted.
+type state struct{ hash, commit string }
+
+// failedPrefix marks the entry of a shard that has failed.
+const failedPrefix = "failed: "
 
 type pass struct {
 	Tree    string
@@ -33,8 +38,18 @@ type pass struct {
 func (r runner) readProgress() (p *progress, err error) {
 	p = &progress{path: filepath.Join(r.checkout, progressFile)}
 	p.passes = p.read()
-	p.tree, err = r.tree.hash()
+	p.code.commit, p.all.commit = r.tree.commit(false), r.tree.commit(true)
+	if p.code.hash, err = r.tree.hash(false); err == nil {
+		p.all.hash, err = r.tree.hash(true)
+	}
 	return p, err
+}
+
+func (p *progress) stateOf(s shard) state {
+	if s.Markdown {
+		return p.all
+	}
+	return p.code
 }
 
 func (p *progress) read() map[string]pass {
@@ -45,23 +60,31 @@ func (p *progress) read() map[string]pass {
 	return passes
 }
 
-func (p *progress) has(step string) bool { return p.passes[step].Tree == p.tree }
+func (p *progress) hasPassed(s shard, step step) bool {
+	return p.passes[s.nameOf(step)].Tree == p.stateOf(s).hash
+}
+
+func (p *progress) hasFailed(s shard) bool {
+	return p.passes[failedPrefix+s.Name].Tree == p.stateOf(s).hash
+}
 
 func (p *progress) passesOf(s shard) (passes []pass) {
 	for _, step := range s.Steps {
-		if p.has(s.nameOf(step)) {
+		if p.hasPassed(s, step) {
 			passes = append(passes, p.passes[s.nameOf(step)])
 		}
 	}
 	return passes
 }
 
-// add writes a pass at once, so that not even SIGKILL loses it. It keeps the passes that another run has written meanwhile.
-func (p *progress) add(o outcome) error {
-	added := map[string]pass{o.Name: {Tree: p.tree, Seconds: o.wall.Seconds(), Ended: time.Now().Truncate(time.Second), Results: o.results}}
+// add writes the end of a step at once, so that not even SIGKILL loses it. It keeps the passes that another run has written meanwhile.
+func (p *progress) add(s shard, o outcome) error {
+	name, entry := o.Name, pass{Tree: p.stateOf(s).hash, Seconds: o.wall.Seconds(), Ended: time.Now().Truncate(time.Second), Results: o.results}
+	if o.failed() {
+		name, entry.Results = failedPrefix+s.Name, nil
+	}
 	all := p.read()
-	maps.Copy(p.passes, added)
-	maps.Copy(all, added)
+	p.passes[name], all[name] = entry, entry
 	text, err := json.Marshal(all)
 	if err != nil {
 		return err

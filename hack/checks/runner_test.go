@@ -122,7 +122,8 @@ gate:
 - {name: lane, run: 'test $(nice) = 19 && echo $((6 * 7))th seed; false', beside: true}
 - {name: later, run: seq 1000}
 cleanup: {name: clean, run: seq 1000; touch cleaned.out}`)
-	if end := c.expect("gate", false, "FAILED first: exit status 1 a TestOne a_test.go:5: the assertion FAILED lane", "42th seed"); strings.Contains(end, "noise") {
+	end := c.expect("gate", false, "FAILED first: exit status 1 a TestOne a_test.go:5: the assertion FAILED lane", "42th seed")
+	if strings.Contains(end, "noise") {
 		t.Errorf("the summary has logs: %s", end)
 	}
 	if _, err := os.Stat(filepath.Join(c.root, "cleaned.out")); err != nil {
@@ -222,7 +223,7 @@ func TestCommittedList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tree.hash(); err != nil {
+	if _, err := tree.hash(true); err != nil {
 		t.Error(err)
 	}
 	passes, err := runner{checkout: tree.root}.readTable(l)

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,8 @@ type report struct {
 	outcomes []outcome
 	results  []result
 	rows     string
+	// again is the command that continues the run, if that is another one.
+	again string
 	// complete is true if all steps have passed.
 	complete bool
 	// repeated is true if no step had to run, and unrecorded if a pass belongs to no commit.
@@ -53,9 +56,24 @@ func (r runner) runStale(ctx context.Context, l *list) error {
 		if err != nil {
 			return nil, err
 		}
+		p, err := r.readProgress()
+		if err != nil {
+			return nil, err
+		}
+		// A shard that cannot pass on this machine must not hold up the others.
+		for _, s := range l.all() {
+			if p.hasFailed(s) && len(passes) > 1 {
+				passes = slices.DeleteFunc(passes, func(r row) bool { return r.name == s.Name })
+				fmt.Fprintf(r.out, "Left out %s, which has failed with these files; make e2e-long SHARD=%[1]s repeats it.\n", s.Name)
+			}
+		}
 		stalest := passes.stalest()
 		fmt.Fprintf(r.out, "The one that has waited longest is %s.\n", stalest)
-		return r.runShards(ctx, l, slices.DeleteFunc(l.all(), func(s shard) bool { return s.Name != stalest.name }))
+		done, err := r.runShards(ctx, l, slices.DeleteFunc(l.all(), func(s shard) bool { return s.Name != stalest.name }))
+		if err == nil {
+			done.again = "make e2e-long SHARD=" + stalest.name
+		}
+		return done, err
 	})
 }
 
@@ -80,8 +98,8 @@ func (r runner) runShards(ctx context.Context, l *list, shards []shard) (*report
 			done.complete = false
 			continue
 		}
-		commit := r.tree.commitWith(p.tree)
-		if commit == "" {
+		commit := p.stateOf(s).commit
+		if commit == "" || r.tree.commit(s.Markdown) != commit {
 			done.unrecorded = true
 		} else if err := r.updateTable(l, row{s.Name, commit, sum.Ended, sum.Seconds / 60}); err != nil {
 			return nil, err
@@ -92,7 +110,7 @@ func (r runner) runShards(ctx context.Context, l *list, shards []shard) (*report
 }
 
 func (r runner) runShard(ctx context.Context, s shard, p *progress) (outcomes []outcome, err error) {
-	missing := slices.DeleteFunc(slices.Clone(s.Steps), func(step step) bool { return p.has(s.nameOf(step)) })
+	missing := slices.DeleteFunc(slices.Clone(s.Steps), func(step step) bool { return p.hasPassed(s, step) })
 	if len(missing) > 0 && s.Prepare != "" {
 		missing = slices.Insert(missing, 0, step{Name: "prepare", Run: s.Prepare, Required: true})
 	}
@@ -106,13 +124,11 @@ func (r runner) runShard(ctx context.Context, s shard, p *progress) (outcomes []
 		cancel()
 		o.interrupted = o.failed() && ctx.Err() != nil
 		outcomes = append(outcomes, o)
-		if o.failed() && step.Required {
+		if o.interrupted {
 			break
 		}
-		if !o.failed() {
-			if err := p.add(o); err != nil {
-				return outcomes, err
-			}
+		if err := p.add(s, o); err != nil || o.failed() && step.Required {
+			return outcomes, err
 		}
 	}
 	return outcomes, nil
@@ -150,7 +166,7 @@ func (r runner) printReport(done *report) error {
 	}
 	switch {
 	case !done.complete:
-		fmt.Fprintln(r.out, "The same command continues with the steps that have not passed.")
+		fmt.Fprintln(r.out, cmp.Or(done.again, "The same command"), "continues with the steps that have not passed.")
 		return errReported
 	case done.repeated:
 		fmt.Fprintf(r.out, "All steps have passed with this tree. To repeat them: rm %s\n", progressFile)

@@ -17,7 +17,7 @@ import (
 // takeSlot returns the step of the full tier that this run of the gate adds, or nil if none rotates.
 //
 // The slot advances with each commit that changes the table of passes, so neither a repeated run nor a fix gets another one. Until the
-// gate has passed with a slot, the machine also remembers it, because a fix may come with a new table.
+// gate has passed with a slot, the machine also remembers it, because a fix may come with a new table. Such a slot is required.
 func (r runner) takeSlot(l *list) (*step, error) {
 	slots := slices.DeleteFunc(slices.Clone(l.Full), func(s shard) bool { return !s.Slot })
 	if len(slots) == 0 {
@@ -25,7 +25,8 @@ func (r runner) takeSlot(l *list) (*step, error) {
 	}
 	remembered, _ := os.ReadFile(r.slotFile) // usually there is none
 	at := slices.IndexFunc(slots, func(s shard) bool { return s.Name == strings.TrimSpace(string(remembered)) })
-	if at < 0 {
+	repeated := at >= 0
+	if !repeated {
 		text, err := git(r.tree.root, "rev-list", "--count", "HEAD", "--", tableFile)
 		if err != nil {
 			return nil, err
@@ -41,7 +42,7 @@ func (r runner) takeSlot(l *list) (*step, error) {
 		return nil, fmt.Errorf("remember the slot: %w", err)
 	}
 	fmt.Fprintf(r.out, "The rotating slot of this run is %s.\n", s.Name)
-	return &step{Name: "slot " + s.Name, Run: strings.TrimSpace(s.Prepare + "\n" + s.Run)}, nil
+	return &step{Required: repeated, Name: "slot " + s.Name, Run: strings.TrimSpace(s.Prepare + "\n" + s.Run)}, nil
 }
 
 func (r runner) releaseSlot() {

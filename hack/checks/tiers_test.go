@@ -69,6 +69,27 @@ full: [{name: new, run: 'test ! -e draft.go'}]`)
 	c.expectRows("recent 222 old " + commit + " new " + commit)
 }
 
+func TestStaleGoesOnAfterAFailure(t *testing.T) {
+	c := newCheckout(t, `shards: [{name: broken, run: 'test -e fix'}, {name: good, run: 'true'}]`)
+	first := c.commit()
+	c.expect("stale", false, "broken FAILED", "make e2e-long SHARD=broken continues")
+	c.expect("stale", true, "Left out broken", "good passed")
+	c.write("fix", "fixed")
+	second := c.commit()
+	c.expect("stale", true, "broken passed")
+	c.expectRows("broken " + second + " good " + first)
+}
+
+func TestChangedPageRepeatsOnlyItsTests(t *testing.T) {
+	c := newCheckout(t, `full: [{name: code, run: 'true'}, {name: pages, markdown: true, run: 'test ! -e broken.md'}]`+excuseBoth)
+	first := c.commit()
+	c.expect("full", true, "pages passed")
+	c.write("broken.md", "a dead link")
+	c.commit()
+	c.expect("full", false, "code passed 1/1 1", "pages FAILED")
+	c.expectRows("code " + first + " pages " + first)
+}
+
 func TestFullTierResumesInAFreshClone(t *testing.T) {
 	marks := t.TempDir()
 	c := newCheckout(t, strings.ReplaceAll(`

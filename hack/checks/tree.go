@@ -101,36 +101,27 @@ func (t *tree) folder(importPath string) string {
 }
 
 // commit returns the last commit, or nothing if the files that hash covers differ from it.
-func (t *tree) commit() string {
-	changes, err := git(t.root, "status", "--porcelain", "--untracked-files=all", "--", ".", ":!*.md", ":!"+tableFile)
-	if err != nil || changes != "" {
+func (t *tree) commit(markdown bool) string {
+	arguments := []string{"status", "--porcelain", "--untracked-files=all", "--", ".", ":!" + tableFile}
+	if !markdown {
+		arguments = append(arguments, ":!*.md")
+	}
+	if changes, err := git(t.root, arguments...); err != nil || changes != "" {
 		return ""
 	}
 	commit, _ := git(t.root, "rev-parse", "--short=12", "HEAD") // a new repository has none
 	return commit
 }
 
-// commitWith is commit, if the files still have a hash.
-func (t *tree) commitWith(hash string) string {
-	now, err := readTree(t.root)
-	if err != nil {
-		return ""
-	}
-	if got, err := now.hash(); err != nil || got != hash {
-		return ""
-	}
-	return now.commit()
-}
-
-// hash identifies the contents. Neither a corrected page of the manual nor a recorded pass repeats hours of tests.
-func (t *tree) hash() (string, error) {
+// hash identifies the contents. Neither a recorded pass nor, without markdown, a corrected page repeats hours of tests.
+func (t *tree) hash(markdown bool) (string, error) {
 	var sum [sha256.Size]byte
 	for _, file := range t.files {
 		text, err := t.read(file)
 		if err != nil {
 			return "", err
 		}
-		if text == nil || strings.HasSuffix(file, ".md") || file == tableFile {
+		if text == nil || !markdown && strings.HasSuffix(file, ".md") || file == tableFile {
 			continue
 		}
 		// The order of the files changes with git add.
