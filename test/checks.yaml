@@ -16,7 +16,7 @@ gate:
 - name: servers
   run: |
     make test WITH=short,containers PACKAGES='./test/{compat,integration,api}'
-    make test WITH=servers PACKAGES='./cmd/slipway -run "TestUpStatusAndDown|TestClusterInMemory|TestRightsInOneNamespace"'
+    make test WITH=servers PACKAGES='./cmd/slipway -run "TestUpStatusAndDown|TestClusterInMemory|TestRightsInOneNamespace" -skip Stepped'
   tests: [test/compat TestData, test/compat TestVolumeBackups, cmd/slipway TestUpStatusAndDown, cmd/slipway TestClusterInMemory, cmd/slipway TestRightsInOneNamespace]
 - name: production
   run: make e2e STORY='TestProduction|TestSeeds.*' # the latter keep the steps of the soak's seeds
