@@ -51,7 +51,7 @@ full:
 - {name: test-whole, prepare: *tools, run: "make test WITH=all PACKAGES='./test{,/upstream{,/helm,/v1beta1}}/...'", markdown: true}
 - {name: story-production, run: make e2e STORY=TestProduction}
 - {name: quickstart, run: *quickstart}
-- {name: install, run: hack/module try-install}
+- {name: go-install, run: hack/module try-install}
 - {name: mutants, run: make sim-mutants SEEDS=ci TRIES=5}
 
 # A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e, and specs those of

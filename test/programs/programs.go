@@ -24,7 +24,7 @@ func Binaries(t testing.TB) string {
 	t.Helper()
 	folder := os.Getenv(BinariesVariable)
 	if folder == "" {
-		t.Skipf("needs etcd and Kubernetes: set %s to the output of slipway image binaries", BinariesVariable)
+		t.Skipf("needs etcd and Kubernetes: run make test WITH=servers, or set %s to the output of slipway image binaries", BinariesVariable)
 	}
 	return folder
 }
