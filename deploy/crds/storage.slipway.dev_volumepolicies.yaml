@@ -106,11 +106,12 @@ spec:
                           - before
                           type: object
                         consistency:
-                          description: consistency is None for a copy of files that
-                            may be changing, Stop to stop the Pods for the last pass,
-                            or Commands.
+                          description: |-
+                            consistency is None for a copy of files that may be changing, Freeze to pause the containers for the last pass, Stop to stop the Pods
+                            for it, or Commands.
                           enum:
                           - None
+                          - Freeze
                           - Stop
                           - Commands
                           type: string
@@ -123,6 +124,14 @@ spec:
                           - message: 'match names no claims: write NAMESPACE/NAME,
                               such as shop/data-db-*'
                             rule: self.matches('^[a-z0-9*-]+/[a-z0-9.*-]+$')
+                        maxFreezeSeconds:
+                          description: |-
+                            maxFreezeSeconds is the longest pause, after which the containers continue and the backup fails. The default is 30. Liveness probes
+                            can shorten it.
+                          format: int32
+                          maximum: 600
+                          minimum: 1
+                          type: integer
                         skip:
                           description: skip leaves the claims out of the schedule.
                           type: boolean
@@ -134,6 +143,10 @@ spec:
                           or neither'
                         rule: (has(self.consistency) && self.consistency == 'Commands')
                           == has(self.commands)
+                      - message: 'maxFreezeSeconds belongs to consistency: Freeze;
+                          set that, or remove it'
+                        rule: '!has(self.maxFreezeSeconds) || has(self.consistency)
+                          && self.consistency == ''Freeze'''
                     maxItems: 100
                     type: array
                     x-kubernetes-list-type: atomic
@@ -163,18 +176,36 @@ spec:
                     default: {}
                     description: schedule is how often each volume is saved.
                     properties:
+                      at:
+                        description: at is a time of day at which backups begin, such
+                          as "03:30". With a shorter interval than a day, the others
+                          follow from it.
+                        maxLength: 32
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'at is not a time of day: write it like 03:30 or
+                            22:00'
+                          rule: self.matches('^([01][0-9]|2[0-3]):[0-5][0-9]$')
                       every:
                         default: 1d
-                        description: every is the time between backups in minutes,
-                          hours or days, such as 30m, 6h or 1d. Each Cluster has its
-                          own offset in this time.
+                        description: |-
+                          every is the time between backups in minutes, hours or days, such as 30m, 6h or 1d. Without at, each Cluster has its own offset in
+                          this time.
                         maxLength: 64
                         type: string
                         x-kubernetes-validations:
                         - message: 'every is not an interval: write a number with
                             m, h or d, such as 30m, 6h or 1d'
                           rule: self.matches('^[1-9][0-9]{0,3}[mhd]$')
+                      timeZone:
+                        description: timeZone is the IANA name of the zone of at,
+                          such as Europe/Berlin. The default is UTC.
+                        maxLength: 64
+                        type: string
                     type: object
+                    x-kubernetes-validations:
+                    - message: 'timeZone belongs to at: set at, or remove timeZone'
+                      rule: has(self.at) || !has(self.timeZone)
                   store:
                     description: store is the place of the backups, which snapshots
                       of etcd may share. Each claim has a repository below NAMESPACE/CLUSTER/volumes
@@ -236,6 +267,14 @@ spec:
                     x-kubernetes-validations:
                     - message: 'a store is one place: set either folder or s3'
                       rule: has(self.folder) != has(self.s3)
+                  verifyPercentPerMonth:
+                    description: |-
+                      verifyPercentPerMonth is how much of a repository the checks after its backups download again in 30 days, whatever the schedule.
+                      The default is 30.
+                    format: int32
+                    maximum: 3000
+                    minimum: 0
+                    type: integer
                 required:
                 - store
                 type: object

@@ -77,26 +77,45 @@ type Backups struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=100
 	Claims []ClaimRule `json:"claims,omitempty"`
+	// verifyPercentPerMonth is how much of a repository the checks after its backups download again in 30 days, whatever the schedule.
+	// The default is 30.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=3000
+	VerifyPercentPerMonth *int32 `json:"verifyPercentPerMonth,omitempty"`
 }
 
 // Schedule is how often a volume is saved.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.at) || !has(self.timeZone)",message="timeZone belongs to at: set at, or remove timeZone"
 type Schedule struct {
-	// every is the time between backups in minutes, hours or days, such as 30m, 6h or 1d. Each Cluster has its own offset in this time.
+	// every is the time between backups in minutes, hours or days, such as 30m, 6h or 1d. Without at, each Cluster has its own offset in
+	// this time.
 	// +optional
 	// +kubebuilder:default="1d"
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[1-9][0-9]{0,3}[mhd]$')",message="every is not an interval: write a number with m, h or d, such as 30m, 6h or 1d"
 	Every string `json:"every,omitempty"`
+	// at is a time of day at which backups begin, such as "03:30". With a shorter interval than a day, the others follow from it.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([01][0-9]|2[0-3]):[0-5][0-9]$')",message="at is not a time of day: write it like 03:30 or 22:00"
+	At string `json:"at,omitempty"`
+	// timeZone is the IANA name of the zone of at, such as Europe/Berlin. The default is UTC.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	TimeZone string `json:"timeZone,omitempty"`
 }
 
 // Consistency is the way in which a backup deals with an application that writes.
 //
-// +kubebuilder:validation:Enum=None;Stop;Commands
+// +kubebuilder:validation:Enum=None;Freeze;Stop;Commands
 type Consistency string
 
 // The values of Consistency.
 const (
 	ConsistencyNone     Consistency = "None"
+	ConsistencyFreeze   Consistency = "Freeze"
 	ConsistencyStop     Consistency = "Stop"
 	ConsistencyCommands Consistency = "Commands"
 )
@@ -104,6 +123,7 @@ const (
 // ClaimRule states how some claims are saved.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.consistency) && self.consistency == 'Commands') == has(self.commands)",message="commands belong to consistency: Commands; set both or neither"
+// +kubebuilder:validation:XValidation:rule="!has(self.maxFreezeSeconds) || has(self.consistency) && self.consistency == 'Freeze'",message="maxFreezeSeconds belongs to consistency: Freeze; set that, or remove it"
 type ClaimRule struct {
 	// match is NAMESPACE/NAME of a PersistentVolumeClaim. A * matches any part of a name, as in shop/data-db-*.
 	// +required
@@ -113,9 +133,16 @@ type ClaimRule struct {
 	// skip leaves the claims out of the schedule.
 	// +optional
 	Skip bool `json:"skip,omitempty"`
-	// consistency is None for a copy of files that may be changing, Stop to stop the Pods for the last pass, or Commands.
+	// consistency is None for a copy of files that may be changing, Freeze to pause the containers for the last pass, Stop to stop the Pods
+	// for it, or Commands.
 	// +optional
 	Consistency Consistency `json:"consistency,omitempty"`
+	// maxFreezeSeconds is the longest pause, after which the containers continue and the backup fails. The default is 30. Liveness probes
+	// can shorten it.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=600
+	MaxFreezeSeconds int32 `json:"maxFreezeSeconds,omitempty"`
 	// commands run before and after the last pass.
 	// +optional
 	Commands *Commands `json:"commands,omitempty"`

@@ -4,8 +4,8 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// VolumeTask is one move, backup or restore of a local volume. The commands of slipway volume and VolumePolicies create them. Its deletion
-// cancels it.
+// VolumeTask is one operation on a local volume, such as a move, a backup or a restore. The commands of slipway volume and VolumePolicies
+// create them. Its deletion cancels it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=volumetasks,scope=Namespaced,categories=cluster-api
@@ -13,7 +13,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:labels={"clusterctl.cluster.x-k8s.io="}
 // +kubebuilder:printcolumn:name="Cluster",type="string",JSONPath=".spec.clusterName",description="Cluster of the claim"
-// +kubebuilder:printcolumn:name="Action",type="string",JSONPath=".spec.action",description="Move, Backup or Restore"
+// +kubebuilder:printcolumn:name="Action",type="string",JSONPath=".spec.action",description="Move, Backup, Restore, Drill or Prune"
 // +kubebuilder:printcolumn:name="Claim",type="string",JSONPath=".spec.claim",description="PersistentVolumeClaim"
 // +kubebuilder:printcolumn:name="Step",type="string",JSONPath=".status.step",description="Present step"
 // +kubebuilder:printcolumn:name="Age",type="date",JSONPath=".metadata.creationTimestamp",description="Time since the task was created"
@@ -45,7 +45,7 @@ type VolumeTaskList struct {
 
 // Action is the work of a VolumeTask.
 //
-// +kubebuilder:validation:Enum=Move;Backup;Restore
+// +kubebuilder:validation:Enum=Move;Backup;Restore;Drill;Prune
 type Action string
 
 // The values of Action.
@@ -53,12 +53,14 @@ const (
 	Move    Action = "Move"
 	Backup  Action = "Backup"
 	Restore Action = "Restore"
+	Drill   Action = "Drill"
+	Prune   Action = "Prune"
 )
 
 // VolumeTaskSpec names a claim and an action.
 //
 // +kubebuilder:validation:XValidation:rule="self.clusterName == oldSelf.clusterName && self.claim == oldSelf.claim && self.action == oldSelf.action",message="clusterName, claim and action cannot change: create another VolumeTask"
-// +kubebuilder:validation:XValidation:rule="(!has(self.backup) || self.action == 'Backup') && (!has(self.restore) || self.action == 'Restore') && (!has(self.toMachine) || self.action != 'Backup')",message="backup, restore or toMachine does not belong to this action: remove it"
+// +kubebuilder:validation:XValidation:rule="(!has(self.backup) || self.action == 'Backup') && (!has(self.restore) || self.action == 'Restore') && (!has(self.toMachine) || self.action in ['Move', 'Restore'])",message="backup, restore or toMachine does not belong to this action: remove it"
 type VolumeTaskSpec struct {
 	// clusterName is the name of a Cluster in the same namespace.
 	// +required
@@ -70,7 +72,8 @@ type VolumeTaskSpec struct {
 	// +kubebuilder:validation:MaxLength=317
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][a-z0-9-]*/[a-z0-9][a-z0-9.-]*$')",message="this is no claim: write NAMESPACE/NAME, such as default/data-db-0"
 	Claim string `json:"claim"`
-	// action is Move, Backup or Restore.
+	// action is Move, Backup, Restore, Drill or Prune. Drill restores the newest backup beside the volume, compares it, and removes it.
+	// Prune applies the retention without a new backup.
 	// +required
 	Action Action `json:"action"`
 	// toMachine is the Machine, or its Node, that gets the data. The default is one with room on which the Pods may run.
@@ -92,7 +95,12 @@ type VolumeTaskSpec struct {
 }
 
 // BackupOptions add to the VolumePolicy of the Cluster.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.stop) || !self.stop || !has(self.freeze) || !self.freeze",message="stop and freeze are two methods: choose one"
 type BackupOptions struct {
+	// freeze uses the consistency Freeze instead of that of the policy.
+	// +optional
+	Freeze bool `json:"freeze,omitempty"`
 	// stop uses the consistency Stop instead of that of the policy.
 	// +optional
 	Stop bool `json:"stop,omitempty"`
@@ -119,6 +127,13 @@ type RestoreOptions struct {
 	// overwrite consents to the loss of the data that the claim has now, and to an outage of its Pods.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
+	// together extends overwrite to the claims that were saved with this one. Without it, only those that have no volume return too.
+	// +optional
+	Together bool `json:"together,omitempty"`
+	// ifMissing restores the claim, and those that were saved with it, if their volumes have lost their folders or their Machine. It
+	// overwrites no data.
+	// +optional
+	IfMissing bool `json:"ifMissing,omitempty"`
 }
 
 // VolumeTaskStatus is the progress of a task.
@@ -134,4 +149,49 @@ type VolumeTaskStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=10240
 	Message string `json:"message,omitempty"`
+	// warning is a risk of the task, or a problem that has not made it fail.
+	// +optional
+	// +kubebuilder:validation:MaxLength=10240
+	Warning string `json:"warning,omitempty"`
+	// bytes is the size of the claims.
+	// +optional
+	Bytes int64 `json:"bytes,omitempty"`
+	// bytesDone is the part of them that the present pass has read.
+	// +optional
+	BytesDone int64 `json:"bytesDone,omitempty"`
+	// source has the data from before the task.
+	// +optional
+	Source Place `json:"source,omitempty,omitzero"`
+	// target gets the data of a move or a restore.
+	// +optional
+	Target Place `json:"target,omitempty,omitzero"`
+
+	// The pointer keeps this type comparable, as programs expect.
+
+	// conditions are Succeeded and PodsStopped.
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	// +kubebuilder:validation:MaxItems=32
+	Conditions *[]metav1.Condition `json:"conditions,omitempty"`
+}
+
+// GetConditions returns the conditions, which may be none.
+func (s VolumeTaskStatus) GetConditions() []metav1.Condition {
+	if s.Conditions == nil {
+		return nil
+	}
+	return *s.Conditions
+}
+
+// Place is the machine of a volume.
+type Place struct {
+	// machine is the name of the Machine.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Machine string `json:"machine,omitempty"`
+	// node is the name of its Node.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Node string `json:"node,omitempty"`
 }

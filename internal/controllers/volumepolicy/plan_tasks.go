@@ -31,7 +31,7 @@ func (p *planner) wanted(c *claim, action storagev1.Action) bool {
 	// With another name, the backups do not begin together with the snapshots of etcd.
 	other := &metav1.ObjectMeta{Namespace: p.Cluster.Namespace, Name: p.Cluster.Name + "/volumes"}
 	return c.note.Saved.IsZero() || c.note.Saved.After(p.Now.Add(time.Hour)) || len(p.failures(c, action)) > 0 ||
-		p.due(snapshots.NextSlot(etcdv1.Schedule(p.Policy.Backups.Schedule), other, c.note.Saved))
+		p.due(snapshots.NextSlot(etcdv1.Schedule{Every: p.Policy.Backups.Schedule.Every}, other, c.note.Saved))
 }
 
 // createTask passes over a task that cannot begin, so that it delays no other claim.

@@ -111,7 +111,7 @@ func (s *state) updateNote(c *claim) {
 		return
 	}
 	c.note.Since = cmp.Or(c.note.Since, s.Now.UTC().Truncate(time.Second))
-	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * snapshots.Interval(etcdv1.Schedule(s.Policy.Backups.Schedule)))
+	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * snapshots.Interval(etcdv1.Schedule{Every: s.Policy.Backups.Schedule.Every}))
 }
 
 // oldest returns the claim with the first deadline; nil without scheduled backups.

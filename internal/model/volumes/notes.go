@@ -47,6 +47,8 @@ type Note struct {
 type Usage struct {
 	Bytes int64  `json:"bytes,omitempty"`
 	Pods  string `json:"pods,omitempty"`
+	// Missing is true if the machine lacks the folder.
+	Missing bool `json:"missing,omitempty"`
 }
 
 // NotesOf returns the zero value for unreadable notes, so their Machine is held.

@@ -3,6 +3,7 @@
 package volumetasks
 
 import (
+	"path"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -28,6 +29,19 @@ type Backup struct {
 	StorageClass string                              `json:"storageClass"`
 	Capacity     corev1.ResourceList                 `json:"capacity"`
 	AccessModes  []corev1.PersistentVolumeAccessMode `json:"accessModes"`
+	Metadata
+}
+
+// Metadata has the labels and annotations that users and their tools have given a claim.
+type Metadata struct {
+	Labels      map[string]string `json:"labels,omitempty"`
+	Annotations map[string]string `json:"annotations,omitempty"`
+}
+
+// Together reports whether one task has saved two backups. It gives them one time, to the millisecond.
+func Together(a, b Backup) bool {
+	return a.Time.Equal(b.Time) && path.Dir(a.Claim) == path.Dir(b.Claim) && a.Consistency == b.Consistency &&
+		(a.Claim == b.Claim || a.Consistency != storagev1.ConsistencyNone)
 }
 
 // BackupOf describes the backup of a volume in a task.
@@ -35,7 +49,7 @@ func BackupOf(record Record, volume Volume) Backup {
 	spec := volume.Old.Spec
 	return Backup{
 		ID: volume.Backup, Claim: volume.Claim(), Time: record.Saved, Consistency: record.Consistency, Bytes: volume.Bytes,
-		Volume: volume.Old.Name, StorageClass: spec.StorageClassName, Capacity: spec.Capacity, AccessModes: spec.AccessModes,
+		Volume: volume.Old.Name, StorageClass: spec.StorageClassName, Capacity: spec.Capacity, AccessModes: spec.AccessModes, Metadata: volume.Metadata,
 	}
 }
 

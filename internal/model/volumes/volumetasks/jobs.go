@@ -33,6 +33,9 @@ const (
 	Publish   Verb = "publish the backup"
 	RemoveOld Verb = "remove the old copy"
 	RemoveNew Verb = "remove the new copy"
+	// Drill and Prune are all the work of the actions with these names.
+	Drill Verb = "run the drill"
+	Prune Verb = "apply the retention"
 	// Survey finds the sizes and the Pods of all volumes on the Machines.
 	Survey Verb = "survey the volumes"
 	Cancel Verb = "cancel the job"
@@ -52,6 +55,9 @@ type Run struct {
 	// Commands run in the container with this ID.
 	Container string
 	Commands  storagev1.Commands `json:"-"`
+	// FreezeFor is the longest pause of the consistency Freeze. FreezeLimit names what has set it, such as a probe.
+	FreezeFor   time.Duration
+	FreezeLimit string
 }
 
 // Target implements plan.Operation.
@@ -69,6 +75,8 @@ type Job struct {
 	Ended time.Time
 	Took  time.Duration
 	Err   string
+	// Closing is true while the process waits for its tasks to release their Pods, before it ends.
+	Closing bool
 	Result
 }
 
@@ -76,9 +84,17 @@ type Job struct {
 type Result struct {
 	Sizes   []int64
 	Machine string
-	From    Backup
+	// From is the backup of a restore, and With are those of the claims that were saved together with it.
+	From Backup
+	With []Backup
+	// HasData is true if a restore of missing folders has found one.
+	HasData bool
 	Sent    int64
 	Backups []string
+	// Saved is the time of a backup's data; zero for the start of the job.
+	Saved time.Time
+	// Figures are phrases for the summary of the task, such as "writes paused for 1.2s".
+	Figures []string
 	Warning string
 	// Usage is by claim.
 	Usage map[string]volumes.Usage

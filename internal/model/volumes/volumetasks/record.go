@@ -11,6 +11,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -110,7 +111,9 @@ type Volume struct {
 	// Folder is the new copy. Its name is unique, so a task never writes to a folder that exists.
 	Folder string `json:"folder,omitempty"`
 	Bytes  int64  `json:"bytes,omitempty"`
+	// Backup is the ID that a backup has saved, or that a restore reads.
 	Backup string `json:"backup,omitempty"`
+	Metadata
 }
 
 // Claim returns NAMESPACE/NAME.
@@ -141,6 +144,13 @@ func (r Record) Bytes() (sum int64) {
 		sum += volume.Bytes
 	}
 	return sum
+}
+
+// HoldsPods reports whether a task keeps Pods from starting.
+func HoldsPods(task *storagev1.VolumeTask) bool {
+	record, stopped := RecordOf(task), meta.FindStatusCondition(task.Status.GetConditions(), storagev1.PodsStoppedCondition)
+	return !record.Stopped.IsZero() && !record.Step.Ended() && (record.Step == Stopping || record.Step == Finishing || task.Status.Step != string(record.Step) ||
+		stopped != nil && stopped.Reason == storagev1.PodsHeldReason)
 }
 
 // IDOf returns a short name of a task, which a move to another management cluster keeps.
