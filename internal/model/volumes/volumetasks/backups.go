@@ -4,6 +4,7 @@ package volumetasks
 
 import (
 	"path"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -30,6 +31,8 @@ type Backup struct {
 	Capacity     corev1.ResourceList                 `json:"capacity"`
 	AccessModes  []corev1.PersistentVolumeAccessMode `json:"accessModes"`
 	Metadata
+	// With names the claims that were saved together with this one. FillWith derives it from a list.
+	With []string `json:"with,omitempty"`
 }
 
 // Metadata has the labels and annotations that users and their tools have given a claim.
@@ -42,6 +45,24 @@ type Metadata struct {
 func Together(a, b Backup) bool {
 	return a.Time.Equal(b.Time) && path.Dir(a.Claim) == path.Dir(b.Claim) && a.Consistency == b.Consistency &&
 		(a.Claim == b.Claim || a.Consistency != storagev1.ConsistencyNone)
+}
+
+// FillWith sets With in the backups of a cluster.
+func FillWith(list []Backup) {
+	byTime := map[int64][]Backup{}
+	for _, b := range list {
+		byTime[b.Time.UnixNano()] = append(byTime[b.Time.UnixNano()], b)
+	}
+	for i, b := range list {
+		var with []string
+		for _, other := range byTime[b.Time.UnixNano()] {
+			if other.Claim != b.Claim && Together(b, other) {
+				with = append(with, other.Claim)
+			}
+		}
+		slices.Sort(with)
+		list[i].With = slices.Compact(with)
+	}
 }
 
 // BackupOf describes the backup of a volume in a task.

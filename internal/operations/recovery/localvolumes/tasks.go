@@ -59,9 +59,13 @@ type Tasks struct {
 	Cluster *clusterv1.Cluster
 	// Report gets the status of an open task several times a second.
 	Report func(storagev1.VolumeTaskStatus)
+
+	// interval replaces the time between two reads of a task.
+	interval time.Duration
 }
 
-func (t Tasks) open(ctx context.Context, claim string) ([]storagev1.VolumeTask, error) {
+// list returns the tasks of the Cluster.
+func (t Tasks) list(ctx context.Context) ([]storagev1.VolumeTask, error) {
 	if cause := snapshots.Suspended(t.Cluster); cause != "" {
 		return nil, fmt.Errorf("no task of a volume begins or ends while %s", cause)
 	}
@@ -70,10 +74,22 @@ func (t Tasks) open(ctx context.Context, claim string) ([]storagev1.VolumeTask, 
 	if meta.IsNoMatchError(err) {
 		return nil, errors.New("the management cluster has no VolumeTasks; update it to this version of Slipway")
 	}
-	return slices.DeleteFunc(list.Items, func(task storagev1.VolumeTask) bool {
-		return task.Spec.ClusterName != t.Cluster.Name || task.Spec.Claim != claim || volumetasks.RecordOf(&task).Step.Ended()
+	return slices.DeleteFunc(list.Items, func(task storagev1.VolumeTask) bool { return task.Spec.ClusterName != t.Cluster.Name }), err
+}
+
+func (t Tasks) open(ctx context.Context, claim string) ([]storagev1.VolumeTask, error) {
+	list, err := t.list(ctx)
+	return slices.DeleteFunc(list, func(task storagev1.VolumeTask) bool {
+		return task.Spec.Claim != claim || volumetasks.RecordOf(&task).Step.Ended()
 	}), err
 }
+
+func (t Tasks) command(verb, claim string) string {
+	return volumetasks.Command(verb, t.Cluster.Namespace, t.Cluster.Name, claim)
+}
+
+// hasDataError is the refusal of a restore that would overwrite data.
+type hasDataError struct{ error }
 
 // Run returns the summary of a task. A command that is repeated after an interruption follows the first one's task.
 func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, error) {
@@ -94,25 +110,37 @@ func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, 
 	err = t.follow(ctx, task, func() bool {
 		return task.Status.Blocked || task.Status.Step == "" && time.Since(began) > controllerTimeout
 	})
-	switch step := volumetasks.RecordOf(task).Step; {
+	switch {
 	case apierrors.IsNotFound(err):
 		return "", errors.New("the task was canceled")
 	case err != nil:
-		return "", fmt.Errorf("%w; the task continues, unless you run: %s", err, volumetasks.Command("cancel", t.Cluster.Namespace, t.Cluster.Name, spec.Claim))
-	case step == volumetasks.Succeeded:
-		return task.Status.Message, nil
-	case step == volumetasks.Checking: // it must not begin later, when the user no longer expects it
-		problem := cmp.Or(task.Status.Message, "no controller has taken the task; check them with slipway status")
-		return "", errors.Join(errors.New(problem), client.IgnoreNotFound(t.Client.Delete(ctx, task)))
-	case step == volumetasks.Failed && !volumetasks.RecordOf(task).Switched:
-		return "", fmt.Errorf("%s. The data of the claim is unchanged", task.Status.Message)
+		return "", fmt.Errorf("%w; the task continues, unless you run: %s", err, t.command("cancel", spec.Claim))
 	}
-	return "", errors.New(task.Status.Message)
+	return t.result(ctx, task)
+}
+
+// result is for a task that has ended, or that needs a person.
+func (t Tasks) result(ctx context.Context, task *storagev1.VolumeTask) (string, error) {
+	record, problem := volumetasks.RecordOf(task), errors.New(cmp.Or(task.Status.Message, "no controller has taken the task; check them with slipway status"))
+	switch {
+	case record.Step == volumetasks.Succeeded:
+		return task.Status.Message, nil
+	case record.Step == volumetasks.Checking: // it must not begin later, when the user no longer expects it
+		if err := client.IgnoreNotFound(t.Client.Delete(ctx, task)); err != nil {
+			return "", errors.Join(problem, err)
+		}
+		if c := meta.FindStatusCondition(task.Status.GetConditions(), storagev1.SucceededCondition); c != nil && c.Reason == storagev1.ClaimHasDataReason {
+			return "", hasDataError{problem}
+		}
+	case record.Step == volumetasks.Failed && !record.Switched:
+		return "", fmt.Errorf("%w. The data of the claim is unchanged", problem)
+	}
+	return "", problem
 }
 
 // follow outlasts a restart of the management cluster.
 func (t Tasks) follow(ctx context.Context, task *storagev1.VolumeTask, stuck func() bool) error {
-	wait := operations.Wait{Limit: operations.Forever, Interval: 150 * time.Millisecond, Outage: 2 * time.Minute}
+	wait := operations.Wait{Limit: operations.Forever, Interval: cmp.Or(t.interval, 150*time.Millisecond), Outage: 2 * time.Minute}
 	return wait.Until(ctx, func(ctx context.Context) (string, error) {
 		current := &storagev1.VolumeTask{}
 		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(task), current); err != nil {
@@ -120,7 +148,7 @@ func (t Tasks) follow(ctx context.Context, task *storagev1.VolumeTask, stuck fun
 		}
 		if *task = *current; volumetasks.Step(task.Status.Step).Ended() || stuck() {
 			return "", nil
-		} else if task.Status.Step != "" {
+		} else if task.Status.Step != "" && t.Report != nil {
 			t.Report(task.Status)
 		}
 		return "the task runs", nil
