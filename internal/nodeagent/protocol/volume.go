@@ -27,7 +27,7 @@ const FailsCheck = "the repository fails its check"
 
 // VolumeJob is the work of one command.
 type VolumeJob struct {
-	// Verb is measure, confirm, send, receive, remove, backup, check, prune or restore.
+	// Verb is measure, confirm, find, send, receive, remove, backup, check, prune or restore.
 	Verb    string
 	Folders []string
 	// Last completes a copy. Stopped requires that no Pod has a folder mounted.
@@ -50,8 +50,9 @@ type VolumeReport struct {
 	Port    int
 	// Done counts the bytes that were read, and Sent the ones that were new.
 	Done, Sent int64
-	// Sizes and Snapshots have an entry for each folder.
+	// Sizes, Missing and Snapshots have an entry for each folder.
 	Sizes          []int64
+	Missing        []bool
 	Snapshots      []string
 	Free, Capacity int64
 }

@@ -97,7 +97,7 @@ func (s *session) work(ctx context.Context) error {
 		s.Folders[i] = s.root + folder
 	}
 	do := map[string]func(context.Context) error{
-		"measure": s.measure, "confirm": s.confirm, "send": s.send, "receive": s.receive, "remove": s.remove,
+		"measure": s.measure, "confirm": s.confirm, "find": s.find, "send": s.send, "receive": s.receive, "remove": s.remove,
 		"backup": s.backup, "check": s.check, "prune": s.prune, "restore": s.restore,
 	}[s.Verb]
 	if do == nil || len(s.Folders) == 0 && s.Verb != "measure" {
