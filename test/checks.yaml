@@ -152,6 +152,9 @@ shards:
 - {name: soak-4, prepare: make images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
 - {name: soak-5, prepare: make images, steps: [{name: seed, run: make soak SEED=5, tests: [test/e2e TestSoak]}]}
 - {name: soak-6, prepare: make images, steps: [{name: seed, run: make soak SEED=6, tests: [test/e2e TestSoak]}]}
+- {name: soak-94, prepare: make images, steps: [{name: seed, run: make soak SEED=94 STEPS=new, tests: [test/e2e TestSoak]}]}
+- {name: soak-109, prepare: make images, steps: [{name: seed, run: make soak SEED=109 STEPS=new, tests: [test/e2e TestSoak]}]}
+- {name: soak-110, prepare: make images, steps: [{name: seed, run: make soak SEED=110 STEPS=new, tests: [test/e2e TestSoak]}]}
 - {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
 - name: charts
   prepare: make images && hack/prerequisites tests

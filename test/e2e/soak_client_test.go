@@ -25,14 +25,14 @@ type soakClient struct {
 
 	mu     sync.Mutex
 	writes []soakWrite // the index is the row
-	// discarded counts the first rows, to whose loss the administrator has consented.
-	discarded int
 }
 
 type soakWrite struct {
 	at time.Time
 	// problem is empty if the database has acknowledged the row.
 	problem string
+	// givenUp is true if the administrator has consented to its loss.
+	givenUp bool
 }
 
 func startSoakClient(t *testing.T, address string) *soakClient {
@@ -52,7 +52,7 @@ func startSoakClientWith(t *testing.T, address string, dial func(context.Context
 		for row := 0; t.Context().Err() == nil; row++ {
 			problem := unless(c.sql(address, fmt.Sprintf("insert into rows values (%d)", row)), "INSERT 0 1")
 			c.mu.Lock()
-			c.writes = append(c.writes, soakWrite{time.Now(), problem})
+			c.writes = append(c.writes, soakWrite{at: time.Now(), problem: problem})
 			c.mu.Unlock()
 			time.Sleep(500 * time.Millisecond)
 		}
@@ -120,18 +120,28 @@ func (c *soakClient) figures(start time.Time) (outage time.Duration, failed int)
 	return outage, failed
 }
 
+// giveUp consents to the loss of the rows that were acknowledged between two times.
+func (c *soakClient) giveUp(from, to time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, write := range c.writes {
+		c.writes[i].givenUp = write.givenUp || !write.at.Before(from) && write.at.Before(to)
+	}
+}
+
 // missingRows describes the acknowledged rows that the database lacks.
 func (c *soakClient) missingRows() string {
 	writes := c.since(time.Time{})
 	answer := "\n" + c.sql(c.address, "table rows") + "\n"
 	var missing []int
-	for row := c.discarded; row < len(writes); row++ {
-		if writes[row].problem == "" && !strings.Contains(answer, fmt.Sprintf("\n%d\n", row)) {
+	for row, write := range writes {
+		if write.problem == "" && !write.givenUp && !strings.Contains(answer, fmt.Sprintf("\n%d\n", row)) {
 			missing = append(missing, row)
 		}
 	}
 	if len(missing) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d rows from %d on are missing in the answer %.100q", len(missing), missing[0], answer)
+	return fmt.Sprintf("%d of %d rows, acknowledged from %s to %s, are missing in the answer %.100q", len(missing), len(writes),
+		writes[missing[0]].at.Format(time.StampMilli), writes[missing[len(missing)-1]].at.Format(time.StampMilli), answer)
 }

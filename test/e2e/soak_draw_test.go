@@ -34,29 +34,55 @@ func (table soakTable) draw(seed uint64) (names []string, _ error) {
 		return nil, fmt.Errorf("there is no seed %d; use 1 to %d", seed, table.lastSeed())
 	}
 	round, hand := (seed-1)/seedsPerRound, (seed-1)%seedsPerRound
-	decks := map[string][]string{}
+	decks, choices := map[string][]string{}, map[string][]string{}
 	var subjects []string
 	for subject, rows := range table {
 		subjects = append(subjects, subject)
 		for _, row := range rows {
 			if row.since <= seed {
-				decks[subject] = append(decks[subject], row.name)
+				decks[subject], choices[row.name] = append(decks[subject], row.name), row.choices()
 			}
 		}
 	}
 	var dealt uint64
 	for _, subject := range shuffled("subjects", round, subjects) {
 		for _, name := range shuffled("rows", round, decks[subject]) {
-			if strings.HasSuffix(name, "@") {
-				name += soakRoles[lot("role", round, name)%uint64(len(soakRoles))]
-			}
 			if dealt%seedsPerRound == hand {
-				names = append(names, name)
+				names = append(names, name+choices[name][lot("role", round, name)%uint64(len(choices[name]))])
 			}
 			dealt++
 		}
 	}
-	return shuffled("order", seed, names), nil
+	names = shuffled("order", seed, names)
+	first := table.onlyNew(seed, names)
+	return append(first, slices.DeleteFunc(names, func(name string) bool { return slices.Contains(first, name) })...), nil
+}
+
+// onlyNew returns the steps whose rows came with the block of a seed. The seed begins with them, so a short run can try them.
+func (table soakTable) onlyNew(seed uint64, names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		row, _, _ := table.find(name) // the table has drawn it
+		return row.since != seed-(seed-1)%seedsPerBlock
+	})
+}
+
+// choose returns the steps for a value of STEPS.
+func (table soakTable) choose(seed uint64, steps string) (names []string, err error) {
+	if names = strings.Fields(steps); len(names) > 0 && steps != "new" {
+		for _, name := range names {
+			if _, _, err := table.find(name); err != nil {
+				return nil, err
+			}
+		}
+		return names, nil
+	}
+	if names, err = table.draw(seed); err != nil || steps != "new" {
+		return names, err
+	}
+	if names = table.onlyNew(seed, names); len(names) == 0 {
+		return nil, fmt.Errorf("seed %d draws no row that is new in its block", seed)
+	}
+	return names, nil
 }
 
 // lot is a random number that depends only on its arguments.

@@ -43,6 +43,7 @@ var soakFaults = map[string][]soakStep{
 		{name: "etcd-folder@", do: withoutEtcd("rm -r /var/lib/etcd/member"), cause: etcdOfHost, harmless: true},
 		{name: "manifest@", do: script("rm /etc/kubernetes/manifests/kube-apiserver.yaml; " + kill("kube-apiserver")), cause: "api.?server", harmless: true},
 		{name: "cni-file@", do: script("rm /etc/cni/net.d/*.conflist"), cause: "HOST"},
+		{name: "volume-folder", since: 61, do: (*soak).loseFolder, end: (*soak).restoreMissing, cause: shopClaim},
 	},
 	"processes": {
 		killed("etcd"), killed("kube-apiserver"), killed("kube-controller-manager"), killed("kube-scheduler"), killed("kube-proxy"),
@@ -156,8 +157,12 @@ func (s *soak) startManagement(*testhosts.Host) {
 	s.waitUntilReady()
 }
 
-func (s *soak) loseManagement(*testhosts.Host) {
+func (s *soak) saveManagement(*testhosts.Host) {
 	s.mustShell("rm -f last.age; slipway backup last.age")
+}
+
+func (s *soak) loseManagement(*testhosts.Host) {
+	s.saveManagement(nil)
 	s.kill()
 	s.must(os.RemoveAll(s.home))
 }

@@ -29,6 +29,8 @@ var soakOperations = []soakStep{
 	{name: "replace@", do: (*soak).replaceHost, harmlessElsewhere: true, changesMachines: true},
 	{name: "volume-move", do: (*soak).moveDatabase, changesMachines: true},
 	{name: "volume-backup", do: both(typed("slipway volume backup data-db-0; slipway volume restore copy --from-claim data-db-0"), inCluster("delete pvc copy"))},
+	{name: "volume-freeze", since: 61, do: undisturbed(func(s *soak, _ *testhosts.Host) { s.backUp() }), harmless: true},
+	{name: "volume-drill", since: 61, do: undisturbed(typed("slipway volume drill prod")), harmless: true},
 }
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
@@ -101,10 +103,14 @@ slipway volume move data-db-0 --to HOST --allow-outage`, "HOST", s.hostAs("db").
 func (s *soak) rebootAll(*testhosts.Host) {
 	nodes := s.w.nodes(s.t)
 	s.startPatches(nodes)
+	s.awaitReboots(nodes, "grep edited /etc/sample.conf && dpkg -l sample | grep '^ii.* 2 '")
+}
+
+// awaitReboots waits until each host has lost the file /run/same-boot, and passes a check.
+func (s *soak) awaitReboots(nodes []corev1.Node, check string) {
 	s.followAdvice("all hosts have rebooted", func() string {
 		for _, node := range nodes {
-			if _, err := s.hosts[node.Name].Run(s.t.Context(),
-				"test ! -e /run/same-boot && grep edited /etc/sample.conf && dpkg -l sample | grep '^ii.* 2 '"); err != nil {
+			if _, err := s.hosts[node.Name].Run(s.t.Context(), "test ! -e /run/same-boot && "+check); err != nil {
 				return node.Name + " has not"
 			}
 		}
@@ -120,17 +126,21 @@ func (s *soak) upgrade(*testhosts.Host) {
 	s.w.expectVersions(s.t, true, talkTo, talkTo, talkTo)
 }
 
-func (s *soak) addCertificateName(*testhosts.Host) {
+func (s *soak) addCertificateName(*testhosts.Host) { s.requestCertificateName()() }
+
+func (s *soak) requestCertificateName() (await func()) {
 	name, hosts := fmt.Sprintf("api-%d.example.com", time.Now().Unix()), s.controlPlanes()
 	s.cluster.addCertificateName(name)
-	s.followAdvice("each API server has the name "+name, func() string {
-		for _, host := range hosts {
-			if problem := s.apiServerProblem(host.Address, name); problem != "" {
-				return problem
+	return func() {
+		s.followAdvice("each API server has the name "+name, func() string {
+			for _, host := range hosts {
+				if problem := s.apiServerProblem(host.Address, name); problem != "" {
+					return problem
+				}
 			}
-		}
-		return ""
-	})
+			return ""
+		})
+	}
 }
 
 // replaceHost gives a dead server up. With the database's, the administrator consents to the loss of all rows so far.
@@ -144,7 +154,7 @@ func (s *soak) replaceHost(host *testhosts.Host) {
 	s.powerOff(host)
 	s.observe(soakStep{cause: "HOST", harmless: !hasDatabase}, host, machine)
 	if hasDatabase {
-		s.client.discarded = len(s.client.since(time.Time{}))
+		s.client.giveUp(time.Time{}, time.Now())
 		s.mustShell("slipway volume discard --yes " + machine)
 	}
 	s.mustShell("kubectl delete machine --timeout=8m " + machine)

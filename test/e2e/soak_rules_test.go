@@ -29,9 +29,14 @@ func (s *soak) take(name string) {
 	defer func() {
 		if s.t.Failed() {
 			logf(s.t, "%s\n%s", s.slipway("why", "cluster/prod"), s.w.kubectl("", "get", "nodes,pods", "-A", "-o", "wide", "--request-timeout=10s"))
+			logf(s.t, "%s\n%s\n%s", s.kubectl("", "get", "volumetasks", "--request-timeout=10s"), s.w.kubectl("", "get", "pv,pvc,jobs", "--request-timeout=10s"),
+				s.w.kubectl("", "events", "--request-timeout=10s"))
 		}
 	}()
-	s.advised = nil
+	s.advised, s.moment = nil, role
+	if strings.HasPrefix(role, "move-") && s.w.workers(s.t) > 0 {
+		s.toggleWorker(nil) // later steps expect the database on a control plane
+	}
 	host, machine, expectSame := s.hostAs(role), "", s.w.markMachines(s.t)
 	if host != nil {
 		machine = s.machineOn(host).Name

@@ -24,10 +24,13 @@ var pinnedSeeds = map[uint64]string{
 	5: "volume-backup no-dns-pods kill-kube-apiserver@first kill-containerd@db management-lost check link-flap@first rules-everywhere forwarding@db",
 	6: "firewall-reload certificate-name no-metrics kill-kube-proxy@last stop-kubelet@first link@db kill-slipway-network@first " +
 		"volume-move network-restart@first",
+	94:  "kill-agent-during@freeze-Frozen down-during@move-Held volume-drill",
+	109: "volume-folder power-during@restore-Copying loss-during@stop-Finishing",
+	110: "kill-during@move-Held volume-freeze",
 }
 
 // pinnedBlocks are checksums of the steps of all seeds, by the first seed of their block.
-var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a"}
+var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a", 61: "837881d6254839ec"}
 
 func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
 	t.Helper()
@@ -38,19 +41,22 @@ func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
 	return names
 }
 
-// listedSeeds returns the seeds that shards run on the cluster of the file. A line with STEPS draws nothing.
-func listedSeeds(t *testing.T) (seeds []uint64) {
+// listedSeeds returns the steps that shards draw on the cluster of the file, by their seed. A line that names its steps draws nothing.
+func listedSeeds(t *testing.T) map[uint64][]string {
 	t.Helper()
 	text, err := os.ReadFile("../checks.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, match := range regexp.MustCompile(`(?m)^[^#\n]*\brun: make soak SEED=(\d+) *(?:[,}]|$)`).FindAllSubmatch(text, -1) {
+	seeds := map[uint64][]string{}
+	for _, match := range regexp.MustCompile(`(?m)^[^#\n]*\brun: make soak SEED=(\d+)(?: STEPS=(new))? *(?:[,}]|$)`).FindAllSubmatch(text, -1) {
 		seed, err := strconv.ParseUint(string(match[1]), 10, 64)
+		if err == nil {
+			seeds[seed], err = soakRows().choose(seed, string(match[2]))
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		seeds = append(seeds, seed)
 	}
 	return seeds
 }
@@ -80,8 +86,8 @@ func seedsFrom(first, count uint64) (seeds []uint64) {
 
 func TestSeedsKeepTheirSteps(t *testing.T) {
 	table := soakRows()
-	for _, seed := range listedSeeds(t) {
-		if got := strings.Join(mustDraw(t, table, seed), " "); got != pinnedSeeds[seed] {
+	for seed, names := range listedSeeds(t) {
+		if got := strings.Join(names, " "); got != pinnedSeeds[seed] {
 			t.Errorf("pinnedSeeds has %q, but the seed draws\n%d: %q,", pinnedSeeds[seed], seed, got)
 		}
 	}
@@ -140,9 +146,9 @@ func TestSeedsDrawEveryStep(t *testing.T) {
 
 func TestSeedsOfShardsDrawEveryRow(t *testing.T) {
 	table := soakRows()
-	drawn := countRows(t, table, listedSeeds(t)...)
+	drawn := slices.Concat(slices.Collect(maps.Values(listedSeeds(t)))...)
 	for _, row := range table.rows() {
-		if drawn[row.name] == 0 {
+		if !slices.ContainsFunc(row.choices(), func(choice string) bool { return slices.Contains(drawn, row.name+choice) }) {
 			seeds := slices.DeleteFunc(seedsFrom(1, table.lastSeed()), func(seed uint64) bool { return countRows(t, table, seed)[row.name] == 0 })
 			t.Errorf("no seed of test/checks.yaml draws %s; add a shard for one of %v", row.name, seeds)
 		}

@@ -16,8 +16,9 @@ type soakAction func(*soak, *testhosts.Host)
 
 // soakStep is a row of soakOperations or soakFaults.
 type soakStep struct {
-	// name ends with @ if the step needs a host, whose role then follows.
-	name string
+	// name ends with @ if the step needs a host, whose role then follows, or one of its moments.
+	name    string
+	moments []string
 	// since is the first seed that may draw the row. A new row begins a new block, so that all existing seeds keep their steps.
 	since uint64
 	do    soakAction
@@ -33,26 +34,42 @@ type soakStep struct {
 // soakRoles are the control plane with the database, and the oldest and the newest of the others.
 var soakRoles = []string{"first", "db", "last"}
 
+// choices returns the words that may follow the name.
+func (step soakStep) choices() []string {
+	switch {
+	case step.moments != nil:
+		return step.moments
+	case strings.HasSuffix(step.name, "@"):
+		return soakRoles
+	}
+	return []string{""}
+}
+
 // soakTable has rows by their subject.
 type soakTable map[string][]soakStep
 
 func soakRows() soakTable {
 	table := soakTable{"operations": soakOperations}
 	maps.Copy(table, soakFaults)
+	maps.Copy(table, soakInterruptions)
 	return table
 }
 
 func (table soakTable) rows() []soakStep { return slices.Concat(slices.Collect(maps.Values(table))...) }
 
 func (table soakTable) find(name string) (_ soakStep, role string, _ error) {
-	_, role, onHost := strings.Cut(name, "@")
+	_, role, _ = strings.Cut(name, "@")
 	var known []string
 	for _, step := range table.rows() {
-		if step.name+role == name && (!onHost || slices.Contains(soakRoles, role)) {
+		switch {
+		case step.name+role != name:
+			known = append(known, step.name)
+		case slices.Contains(step.choices(), role):
 			return step, role, nil
+		default:
+			return soakStep{}, "", fmt.Errorf("there is no step %q; after @ use one of %v", name, step.choices())
 		}
-		known = append(known, step.name)
 	}
 	slices.Sort(known)
-	return soakStep{}, "", fmt.Errorf("there is no step %q; use one of %v, and after @ one of %v", name, known, soakRoles)
+	return soakStep{}, "", fmt.Errorf("there is no step %q; use one of %v", name, known)
 }

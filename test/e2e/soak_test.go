@@ -29,6 +29,9 @@ var soakImage = debianimage.Image{Name: "soak", Options: []string{
 		`"$1"/usr/lib/postgresql/15/lib/bitcode "$1"/usr/lib/postgresql/15/lib/llvmjit* "$1"/var/lib/postgresql`,
 }}
 
+// firstFrozenSeed begins the seeds whose policy freezes the database. That of earlier ones stops it.
+const firstFrozenSeed = 61
+
 // soak is the cluster of docs/start/production.md with an application, its client, and Prometheus.
 type soak struct {
 	hostCluster
@@ -40,6 +43,8 @@ type soak struct {
 	// databaseNode and revision are values of the chart.
 	databaseNode string
 	revision     int
+	// moment is the end of the name of the running step, if that interrupts an operation.
+	moment string
 	// advised are the cures that the running step has taken from slipway why.
 	advised []string
 }
@@ -55,27 +60,20 @@ func TestSoak(t *testing.T) {
 	if soakClusters[create] == nil {
 		t.Fatalf("CREATE is %q; use file or flags", create)
 	}
-	names := strings.Fields(os.Getenv("SLIPWAY_E2E_STEPS"))
-	if len(names) == 0 {
-		if names, err = soakRows().draw(seed); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, name := range names {
-		if _, _, err := soakRows().find(name); err != nil {
-			t.Fatal(err)
-		}
+	names, err := soakRows().choose(seed, os.Getenv("SLIPWAY_E2E_STEPS"))
+	if err != nil {
+		t.Fatal(err)
 	}
 	t.Logf("replay all or a part with: make soak CREATE=%s SEED=%d STEPS='%s'", create, seed, strings.Join(names, " "))
-	s := startSoak(t, seed, create, slices.Contains(names, "upgrade"))
-	table := fmt.Sprintf("%-32s %8s %8s %8s  %s", "STEP", "OUTAGE", "FAILED", "TOOK", "ADVICE")
+	s := startSoak(t, seed, create, names)
+	table := fmt.Sprintf("%-36s %8s %8s %8s  %s", "STEP", "OUTAGE", "FAILED", "TOOK", "ADVICE")
 	defer func() { t.Logf("outages:\n%s", table) }()
 	for _, name := range names {
 		s.stage(name, func(*testing.T) {
 			began := time.Now()
 			defer func() {
 				outage, failed := s.client.figures(began)
-				table += fmt.Sprintf("\n%-32s %7.1fs %8d %7.0fs  %s", name, outage.Seconds(), failed, time.Since(began).Seconds(), strings.Join(s.advised, "; "))
+				table += fmt.Sprintf("\n%-36s %7.1fs %8d %7.0fs  %s", name, outage.Seconds(), failed, time.Since(began).Seconds(), strings.Join(s.advised, "; "))
 			}()
 			s.take(name)
 		})
@@ -83,7 +81,7 @@ func TestSoak(t *testing.T) {
 	s.stage("settled", s.w.testSettled)
 }
 
-func startSoak(t *testing.T, seed uint64, create string, upgradable bool) *soak {
+func startSoak(t *testing.T, seed uint64, create string, steps []string) *soak {
 	// Slipway learns of the last two only when a step needs them, so the cluster has no spare.
 	pool, hosts := newPrivateSite(t, seed, 5)
 	s := &soak{hostCluster: hostCluster{hostPool: pool}, folder: t.TempDir()}
@@ -94,7 +92,7 @@ func startSoak(t *testing.T, seed uint64, create string, upgradable bool) *soak 
 	s.startManagement(nil)
 	s.add(nil, hosts[:3]...)
 	first := version
-	if upgradable {
+	if slices.Contains(steps, "upgrade") {
 		first = talkFrom
 	}
 	s.cluster = soakClusters[create](s)
@@ -107,8 +105,12 @@ func startSoak(t *testing.T, seed uint64, create string, upgradable bool) *soak 
 	s.databaseNode = s.controlPlanes()[1].Name
 	s.applyChart(nil)
 	s.client = startSoakClientWith(t, s.network.SecondVirtualIP(), s.network.Dial)
+	consistency := "Stop"
+	if seed >= firstFrozenSeed || len(soakRows().onlyNew(firstFrozenSeed, steps)) > 0 {
+		consistency = "Freeze"
+	}
 	s.applyVolumePolicy(fmt.Sprintf(`allowOutage: true, backups: {schedule: {every: 9999d}, store: {folder: %q},
-  claims: [{match: default/data-db-*, consistency: Stop}, {match: "*/*", skip: true}]}`, filepath.Join(s.folder, "snapshots")))
+  claims: [{match: default/data-db-*, consistency: %s}, {match: "*/*", skip: true}]}`, filepath.Join(s.folder, "snapshots"), consistency))
 	s.mustKubectl("", "wait", "cluster/prod", "--for=condition=VolumeBackupsCurrent", "--timeout=5m")
 	s.stage("installation", func(*testing.T) { s.expectRecovery() })
 	return s
