@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -62,15 +64,48 @@ func (j *job) backup(ctx context.Context) error {
 	s.Stopped = s.Last && j.Record.Consistency == storagev1.ConsistencyStop
 	s.Container, s.Before, s.After = j.Container, j.Commands.Before, j.Commands.After
 	s.onReport = func(report protocol.VolumeReport) { j.progress(report.Done) }
+	frozen := j.Record.Consistency == storagev1.ConsistencyFreeze
 	for _, r := range s.repositories {
-		if r.mayAdd = true; !s.Last || j.Record.Consistency == storagev1.ConsistencyNone {
+		if r.mayAdd = true; !s.Last || j.Record.Consistency == storagev1.ConsistencyNone || frozen {
 			r.removeLeftovers(ctx)
 		}
 	}
-	report, err := j.runOn(ctx, j.Record.Source.Machine, s)
+	run := j.runOn
+	if frozen {
+		run = j.runFrozen
+	}
+	report, err := run(ctx, j.Record.Source.Machine, s)
 	if err == nil && (len(report.Snapshots) != len(s.Folders) || slices.ContainsFunc(report.Snapshots, func(id string) bool { return !isID(id) })) {
 		err = fmt.Errorf("Machine %s reports no backup", j.Record.Source.Machine)
 	}
 	j.result.Backups, j.result.Sent = report.Snapshots, report.Sent
 	return err
+}
+
+// runFrozen counts the time of the data from the moment at which the agent asks for its job. So that time is never too late, whatever
+// the machine's clock shows.
+func (j *job) runFrozen(ctx context.Context, machine string, s session) (protocol.VolumeReport, error) {
+	disk, err := j.measure(ctx, machine)
+	if err != nil {
+		return disk, err
+	}
+	s.Freeze = &protocol.Freeze{For: j.FreezeFor, Limit: j.FreezeLimit, Reserve: disk.Free - volumetasks.Room(disk.Free, disk.Capacity)}
+	var asked atomic.Pointer[time.Time]
+	s.address = func() string {
+		asked.CompareAndSwap(nil, new(time.Now()))
+		return ""
+	}
+	report, err := j.runOn(ctx, machine, s)
+	if err != nil || asked.Load() == nil {
+		return report, err
+	}
+	began, figure := *asked.Load(), "no Pod had to pause"
+	j.result.Saved = began.Add(min(max(report.Pause.After, 0), time.Since(began)))
+	if report.Pause.Pods > 0 {
+		figure = fmt.Sprintf("writes paused for %.2fs", report.Pause.Took.Seconds())
+	}
+	if j.result.Figures = []string{figure}; report.Pause.Reflinks {
+		j.result.Figures = append(j.result.Figures, "copied with reflinks")
+	}
+	return report, nil
 }

@@ -143,7 +143,7 @@ func (h *Host) removeVolumes() error {
 		return advice{err, "Mount the disk with the volumes, or remove " + volumeFolder + "."}
 	}
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), protocol.VolumePrefix) {
+		if strings.HasPrefix(entry.Name(), protocol.VolumePrefix) || entry.Name() == filepath.Base(protocol.BackupFolder) {
 			err = errors.Join(err, h.tree.RemoveAll(filepath.Join(folder, entry.Name()), mounts))
 		}
 	}

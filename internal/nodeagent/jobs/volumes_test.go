@@ -21,7 +21,7 @@ func TestCleanRemovesVolumes(t *testing.T) {
 		before := h.state()
 		h.must(h.Install())
 		volume := cmp.Or(disk, volumeFolder) + "/pvc-1_shop_data"
-		h.write(map[string]string{volume + "/base/1": "rows"})
+		h.write(map[string]string{volume + "/base/1": "rows", cmp.Or(disk, volumeFolder) + "/.backups/copy-1/0/data/base/1": "rows"})
 		h.must(os.Symlink(h.tree.At("/var/lib"), h.tree.At(volume+"/link")))
 		h.must(h.Clean())
 		h.expectState(before, "with "+volume)

@@ -2,12 +2,16 @@
 
 package protocol
 
+import "time"
+
 const (
 	// VolumeFolder has the local volumes. The release of a Host removes the names in it that begin with VolumePrefix.
 	VolumeFolder = "/var/lib/slipway-volumes"
 	VolumePrefix = "pvc-"
 	// PartialSuffix marks the folder of an unfinished copy.
 	PartialSuffix = ".partial"
+	// BackupFolder has the temporary copies of frozen backups, and the files that one backup leaves for the next.
+	BackupFolder = VolumeFolder + "/.backups"
 	// The target of a move listens on the first free one of these TCP ports.
 	FirstVolumePort, LastVolumePort = 10280, 10287
 )
@@ -35,6 +39,8 @@ type VolumeJob struct {
 	// Address is that of the receiver, and for the sender includes the port. Both derive one key from Seed.
 	Address string
 	Seed    []byte
+	// Freeze is nil unless a backup pauses the Pods.
+	Freeze *Freeze
 
 	Password, Snapshot, Tag string
 	// Before and After run in the Container with this ID.
@@ -43,11 +49,29 @@ type VolumeJob struct {
 	ReadAll       bool
 }
 
+// Freeze has the limits of a backup that pauses Pods.
+type Freeze struct {
+	// For is the longest pause, and Limit names its origin.
+	For   time.Duration
+	Limit string
+	// Reserve is the number of bytes that must stay free on the disk.
+	Reserve int64
+}
+
+// Pause describes the pause of a backup.
+type Pause struct {
+	// After is the time from the start of the job until all Pods were frozen. It needs no common clock.
+	After, Took time.Duration
+	Pods        int
+	Reflinks    bool
+}
+
 // VolumeReport is the progress of a job, and at last its result.
 type VolumeReport struct {
 	Ended   bool
 	Problem string
 	Port    int
+	Pause   Pause
 	// Done counts the bytes that were read, and Sent the ones that were new.
 	Done, Sent int64
 	// Sizes, Missing and Snapshots have an entry for each folder.

@@ -35,7 +35,7 @@ func Receive(peer io.ReadWriter, work string) error {
 		return err
 	}
 	defer next.Close()
-	if err := writeTree(bufio.NewReaderSize(peer, 64<<10), work, next); err != nil {
+	if err := (writer{}).writeTree(bufio.NewReaderSize(peer, 64<<10), work, next); err != nil {
 		return err
 	}
 	synced := make(chan error)

@@ -26,6 +26,8 @@ type sender struct {
 	settled  time.Time
 	buffer   []byte
 	progress *Progress
+	// clones is nil for another machine.
+	clones *cloner
 }
 
 // Send runs one pass. Nothing may write to the folder during the last one.
@@ -65,18 +67,21 @@ func (s *sender) visit(at place, e *entry, stat *unix.Stat_t) error {
 	if err := at.readDetails(e); err != nil {
 		return err
 	}
+	if e.Mode&unix.S_IFMT == unix.S_IFREG && time.Unix(stat.Ctim.Unix()).Before(s.settled) {
+		e.Inode, e.Changed = stat.Ino, stat.Ctim
+	}
 	if !e.is(unix.S_IFREG) {
 		return s.encoder.Encode(message{Entry: e})
-	}
-	if time.Unix(stat.Ctim.Unix()).Before(s.settled) {
-		e.Inode, e.Changed = stat.Ino, stat.Ctim
 	}
 	file, err := at.openRegular(unix.O_RDONLY)
 	if err != nil {
 		return err
 	}
 	defer closeFile(file)
-	if err := s.encoder.Encode(message{Entry: e}); err != nil {
+	if e.Clone, err = s.clones.clone(file, e); err != nil {
+		return err
+	}
+	if err := s.encoder.Encode(message{Entry: e}); err != nil || e.Clone != "" {
 		return err
 	}
 	return s.sendChunks(file, e.Size, stat.Blocks*512 < stat.Size)

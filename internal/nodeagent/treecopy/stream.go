@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package treecopy copies a folder to another machine in passes, of which each sends only the changes (docs/adr/0098-moves-of-volumes.md).
+// Package treecopy copies a folder to another machine, or to a Mirror, in passes, of which each sends only the changes (docs/adr/0098-moves-of-volumes.md).
 //
 // The receiver begins with its manifest: the files of its copy in the order of a walk, with a sum for each block. The sender answers with
 // the next manifest, and adds the blocks that differ. Neither side keeps a manifest in memory, and neither follows a link.
@@ -51,6 +51,8 @@ type entry struct {
 	Changed unix.Timespec
 	// Fresh and Same compare the entry with the receiver's: it has none of use, or an equal one.
 	Fresh, Same bool
+	// Clone names a file of a cloner, which has the content instead of chunks.
+	Clone string
 }
 
 func (e *entry) is(kind uint32) bool { return e != nil && e.Mode&unix.S_IFMT == kind && e.SameAs == "" }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -28,16 +29,19 @@ type writer struct {
 	kept    *gob.Encoder
 	top     place
 	buffer  []byte
+	// clones is the folder of a Mirror's cloner, and empty for another machine.
+	clones  string
+	unpaced bool
 }
 
-func writeTree(from *bufio.Reader, work string, next io.Writer) error {
+func (w writer) writeTree(from *bufio.Reader, work string, next io.Writer) error {
 	folder, err := os.Open(work)
 	if err != nil {
 		return err
 	}
 	defer folder.Close()
 	kept := bufio.NewWriterSize(next, 64<<10)
-	w := writer{content: from, kept: gob.NewEncoder(kept), top: place{int(folder.Fd()), Data}, buffer: make([]byte, chunkSize)}
+	w.content, w.kept, w.top, w.buffer = from, gob.NewEncoder(kept), place{int(folder.Fd()), Data}, make([]byte, chunkSize)
 	if w.manifest, err = readManifest(from); err != nil {
 		return err
 	}
@@ -77,6 +81,8 @@ func (w *writer) write(at place, exists bool) error {
 		return err
 	case e.SameAs != "":
 		return e.failure(link(w.top, strings.Split(e.SameAs, separator)[1:], at))
+	case e.Clone != "" && w.clones != "":
+		err = placeClone(filepath.Join(w.clones, e.Clone), at)
 	case e.is(unix.S_IFREG):
 		err = w.writeFile(at, e)
 	case e.is(unix.S_IFLNK):
@@ -174,7 +180,7 @@ func (w *writer) writeFile(at place, e *entry) error {
 			queued += int64(to - from)
 			return w.copyBlocks(file, w.buffer[from:to], c.Offset+int64(from))
 		}))
-		if queued >= pace {
+		if queued >= pace && !w.unpaced {
 			// The wait reports a failed write only once. Other errors mean that the file system lacks the call.
 			failed := unix.SyncFileRange(file, 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
 			if queued = 0; errors.Is(failed, unix.EIO) || errors.Is(failed, unix.ENOSPC) {

@@ -20,6 +20,7 @@ import (
 )
 
 func (s *session) measure(context.Context) error {
+	s.sweep()
 	for _, folder := range s.Folders {
 		size, err := treecopy.Size(folder)
 		if err != nil {

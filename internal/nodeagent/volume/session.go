@@ -36,6 +36,7 @@ type session struct {
 	protocol.VolumeJob
 	// root is empty except in tests.
 	root     string
+	began    time.Time
 	client   *http.Client
 	progress treecopy.Progress
 	result   protocol.VolumeReport
@@ -73,6 +74,7 @@ func (s *session) run(ctx context.Context, cancel func()) error {
 	if err != nil {
 		return err
 	}
+	s.began = time.Now()
 	go func() {
 		for s.report(ctx, protocol.VolumeReport{}) == nil {
 			time.Sleep(500 * time.Millisecond)
