@@ -13,6 +13,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -55,6 +56,23 @@ func newStore(t *testing.T, objects ...*unstructured.Unstructured) *apistore.Sto
 		store.Load(object)
 	}
 	return store
+}
+
+// withoutProviders is a management cluster that has never had the CRDs of the built-in providers.
+type withoutProviders struct{ client.Client }
+
+func (c withoutProviders) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	switch list.(type) {
+	case *clusterv1.ClusterList, *clusterv1.MachineList:
+		return c.Client.List(ctx, list, options...)
+	}
+	return &meta.NoKindMatchError{}
+}
+
+func TestDisabledProvidersAreNotCompared(t *testing.T) {
+	if detail, err := PauseChanged(t.Context(), changes.Planner{Client: withoutProviders{newStore(t)}}, containers.Options{}); err != nil {
+		t.Errorf("got %q, %v", detail, err)
+	}
 }
 
 // A start that was killed after it paused a changed cluster reports that cluster again.

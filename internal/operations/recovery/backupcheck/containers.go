@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -30,7 +31,7 @@ func compareContainers(ctx context.Context, api client.Client, engine containers
 	machines := map[types.NamespacedName][]infrav1.DockerMachine{}
 	for _, form := range []conversion.Kinds{conversion.Docker, conversion.Dev} {
 		list := &infrav1.DockerMachineList{}
-		if err := form.ClientReader(api).List(ctx, list); err != nil {
+		if err := form.ClientReader(api).List(ctx, list); err != nil && !meta.IsNoMatchError(err) { // its provider may be disabled
 			return nil, fmt.Errorf("list %ss: %w", form.MachineGVK().Kind, err)
 		}
 		for _, machine := range list.Items {
