@@ -16,6 +16,8 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
 )
 
+var _ etcdrestore.Workers = restorer.Operator{}
+
 // restoreControllers are not among the core controllers, because a forecast reaches no machine.
 func restoreControllers(systems etcdrestore.Systems, options cli.ControllerOptions) []registeredController {
 	if options.Disabled.Has(cli.PartCore) {

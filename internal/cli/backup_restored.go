@@ -74,7 +74,8 @@ func missingBuilds(ctx context.Context, contents standalone.Contents) (commands 
 
 func writeMissingBuilds(out io.Writer, commands []string) {
 	if len(commands) > 0 {
-		fmt.Fprintln(out, "\nWarning: this machine lacks bundles or node images of the clusters, so no machine can be replaced or added. Build them:")
+		fmt.Fprintln(out, "\nWarning: this machine lacks bundles or node images of the clusters. Unless builds are disabled, the controllers get them\n"+
+			"when a new machine needs them. To have them ready, run:")
 	}
 	for _, command := range commands {
 		fmt.Fprintln(out, "  "+terminal.EscapeLine(command))

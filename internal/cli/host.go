@@ -57,7 +57,8 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 			if err := creation.CheckNamespace(ctx, m.client, v.Namespace); err != nil {
 				return err
 			}
-			return t.printChecked(v.Add(ctx, request))
+			added, err := v.Add(ctx, request)
+			return errors.Join(err, t.printFindings(added), inventory.Unusable(slices.DeleteFunc(added, inventory.AwaitsRecovery)))
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -179,18 +180,7 @@ func (t *tool) openInventory(ctx context.Context, flags targetFlags) (*managemen
 
 // printChecked prints the results of a check, and adds the Hosts with problems to its error.
 func (t *tool) printChecked(checked []hostsv1.Host, err error) error {
-	err = errors.Join(err, t.printFindings(checked))
-	var failed []string
-	for i := range checked {
-		if checked[i].Status.State != "" && inventory.Problem(&checked[i]) != "" {
-			failed = append(failed, checked[i].Name)
-		}
-	}
-	if len(failed) == 0 {
-		return err
-	}
-	return errors.Join(err, fmt.Errorf("not all Hosts can be used: %s; follow the remedies, then run: slipway host check%s",
-		strings.Join(failed, ", "), operations.NamespaceFlag(checked[0].Namespace)))
+	return errors.Join(err, t.printFindings(checked), inventory.Unusable(checked))
 }
 
 // printFindings prints the Hosts, and then each finding once, with the names of all Hosts that have it.

@@ -13,11 +13,13 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/recovery"
+	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -25,8 +27,8 @@ import (
 
 const restoreHelp = `
 The command shows the steps and the losses, and asks before anything stops. The controllers do the work, also
-if it is interrupted; run it again to follow them. Machines of other providers than Docker and hosts need
-manual steps, which it prints.`
+if it is interrupted; run it again to follow them, and to restore the volumes. Machines of other providers than
+Docker and hosts need manual steps, which it prints.`
 
 type recoverFlags struct {
 	target             targetFlags
@@ -40,9 +42,10 @@ func (t *tool) recoverCommand() *cobra.Command {
 	const example = "  slipway recover cluster demo"
 	return commandGroup("recover", "Bring back clusters that have lost most control planes", example, t.restoringCommand(&recoverFlags{}, &cobra.Command{
 		Use:   "cluster NAME",
-		Short: "Bring back a cluster whose etcd has lost its quorum",
+		Short: "Bring back a cluster that has lost etcd's quorum, or all its machines",
 		Long: `Start etcd again from the best surviving member, or else from the last snapshot, and replace the other
-control-plane machines. Recent writes may be lost. Workers and their Pods keep running.
+control-plane machines. Recent writes may be lost. Workers and their Pods keep running. If no control plane has
+survived, lost workers are replaced too. The volumes of lost machines return from their newest backups.
 ` + restoreHelp,
 		Example: example + `
 
@@ -78,17 +81,20 @@ func (t *tool) restoringCommand(flags *recoverFlags, command *cobra.Command) *co
 	flags.target.addFlags(command)
 	f := command.Flags()
 	f.StringVar(&flags.key, "key", "", "file with the secret key of the snapshots, unless their policy has it")
-	f.StringSliceVar(&flags.request.Fenced, "fenced", nil, "Machines that do not answer, and that you have switched off permanently")
+	f.StringSliceVar(&flags.request.Fenced, "fenced", nil, "Machines or Nodes that do not answer, and that you have switched off permanently")
 	f.BoolVar(&flags.request.Manual, "manual", false, "run the commands on the machines yourself")
 	f.BoolVar(&flags.again, "again", false, "replace a restore that cannot finish")
 	f.BoolVar(&flags.yes, "yes", false, "do not ask")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show the steps and the losses without starting")
-	addWaitFlag(command, &flags.wait, time.Hour, time.Hour, "wait until the control plane is complete")
+	addWaitFlag(command, &flags.wait, time.Hour, time.Hour, "wait until the machines are complete")
 	return command
 }
 
 func (t *tool) restoreEtcd(ctx context.Context, flags recoverFlags, name string) error {
 	m, cluster, err := t.findCluster(ctx, flags.target, name, destructiveUse)
+	if err == nil {
+		cluster, err = recovery.AwaitApproved(ctx, m.client, cluster)
+	}
 	if err != nil {
 		return err
 	}
@@ -96,7 +102,9 @@ func (t *tool) restoreEtcd(ctx context.Context, flags recoverFlags, name string)
 	record, err := recovery.Running(cluster, flags.request, flags.again)
 	if record != nil {
 		p.println("A restore of Cluster %s is already in progress; --again would replace it.", key)
-		err = t.showProposal(ctx, m, cluster, record.Proposal, true)
+		if record.Volumes == nil || flags.dryRun { // the lost Machines, which list their volumes, may be deleted by now
+			_, err = t.showPlan(ctx, m, cluster, flags, record.Proposal, true)
+		}
 	} else if err == nil {
 		record, err = t.beginRestore(ctx, m, cluster, flags)
 	}
@@ -108,13 +116,37 @@ func (t *tool) restoreEtcd(ctx context.Context, flags recoverFlags, name string)
 	}
 	if flags.wait == 0 {
 		p.println("The controllers restore etcd; see the progress with: %s", shell.Command("slipway why cluster/%s%s", name, operations.NamespaceFlag(key.Namespace)))
+		if record.Volumes != nil {
+			p.println("To restore the volumes afterwards, repeat this command without --wait=0.")
+		}
 		return nil
 	}
-	began := t.now()
-	if err := t.waitFor(ctx, m, clusterWait{
-		key: key, timeout: flags.wait, operation: "restore", targetState: "complete", kinds: clustertree.Kinds(), problems: recovery.Problems,
+	return t.followRestore(ctx, m, cluster, record, flags.wait, p)
+}
+
+func (t *tool) followRestore(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, record *restore.Record, limit time.Duration, p *progress,
+) error {
+	key, began := client.ObjectKeyFromObject(cluster), t.now()
+	err := t.waitFor(ctx, m, clusterWait{
+		key: key, timeout: limit, operation: "restore", targetState: "complete", kinds: clustertree.Kinds(), problems: recovery.Problems,
 		steps: func(tree clustertree.Tree) []diagnosis.Step { return recovery.Steps(tree, record.ID) },
-	}, p); err != nil {
+	}, p)
+	// The volumes do not need all Machines.
+	if record.Volumes != nil && ctx.Err() == nil {
+		failure := recovery.RestoreVolumes(ctx, localvolumes.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}, func(summary string) {
+			p.done("")
+			p.println("%s.", summary)
+		})
+		if err = errors.Join(err, failure); failure != nil {
+			p.failTask()
+		}
+	}
+	if err == nil {
+		err = recovery.Finish(ctx, m.client, key, record.ID)
+	}
+	if err != nil && record.Volumes != nil {
+		return errors.Join(err, errors.New("the recovery is not finished; repeat the command to continue, which restores nothing twice"))
+	} else if err != nil {
 		return err
 	}
 	p.println("Cluster %s is restored after %s.", key, phrase.Duration(t.now().Sub(began)))
@@ -129,26 +161,29 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 			return nil, err
 		}
 	}
+	ask := t.newPrompt(ctx)
+	asks := !flags.yes && (ask != nil || flags.dryRun)
+	flags.request.Asks = asks && len(flags.request.Fenced) == 0
 	request := recovery.NewRequest(m.client, cluster, flags.request)
 	defer request.Withdraw(ctx)
 	fmt.Fprintln(t.err, "Checking the machines of the control plane ...")
 	proposal, err := request.Propose(ctx)
-	if err == nil {
-		err = t.showProposal(ctx, m, cluster, proposal, false)
+	if err != nil {
+		return nil, err
 	}
+	plan, err := t.showPlan(ctx, m, cluster, flags, proposal, false)
 	if err != nil {
 		return nil, err
 	}
 	fileKey, err := recovery.FileKey(proposal, keys)
-	if err = errors.Join(recovery.CheckFence(proposal, flags.request.Fenced), err); err != nil || flags.dryRun {
+	if err = errors.Join(plan.Check(flags.request.Fenced, asks), err); err != nil || flags.dryRun {
 		return nil, err
 	}
 	if !flags.yes {
-		ask := t.newPrompt(ctx)
 		if ask == nil {
 			return nil, errors.New("there is no terminal to ask; pass --yes")
 		}
-		if confirmed, err := ask.confirm("Restore etcd of Cluster " + cluster.Name + "?"); !confirmed {
+		if confirmed, err := ask.confirm(plan.Question(cluster.Name)); !confirmed {
 			return nil, errors.Join(err, errors.New("it was not confirmed"))
 		}
 	}
@@ -156,18 +191,31 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 	return request.Approve(ctx, fileKey)
 }
 
-func (t *tool) showProposal(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, proposal restore.Proposal, begun bool) error {
-	lines := append([]string{""}, recovery.Consequences(proposal, t.now())...)
+func (t *tool) showPlan(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, flags recoverFlags, proposal restore.Proposal, begun bool,
+) (recovery.Plan, error) {
+	plan, err := recovery.NewPlan(ctx, m.client, cluster, proposal)
+	if err != nil {
+		return plan, err
+	}
+	if state, local := findLocalState(ctx, m, kubeconfigHomes(flags.target.kubeconfig)); local {
+		restored, _, _ := datadir.ReadRestoreRecord(state.Home) // without it, the plan only lacks a line
+		plan.Management = restored.BackupTime
+	}
+	lines := append([]string{""}, plan.Consequences(t.now())...)
 	if proposal.Manual {
 		tree, err := m.readClusterTree(ctx, cluster)
 		if err != nil {
-			return err
+			return plan, err
 		}
 		lines = append(append(lines, ""), recovery.ManualSteps(tree, proposal, begun)...)
 	}
-	err := writeTable(t.out, recovery.Rows(proposal))
+	err = writeTable(t.out, recovery.Rows(proposal))
+	if parts := plan.Parts(t.now()); parts != nil {
+		fmt.Fprintln(t.out)
+		err = errors.Join(err, writeTable(t.out, parts))
+	}
 	for _, line := range lines {
 		fmt.Fprintln(t.out, terminal.EscapeLine(line))
 	}
-	return err
+	return plan, err
 }

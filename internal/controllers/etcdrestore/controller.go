@@ -32,6 +32,12 @@ type Systems interface {
 	Unattended(ctx context.Context, cluster *clusterv1.Cluster) bool
 }
 
+// Workers is implemented by Systems whose workers can be lost.
+type Workers interface {
+	// Reach returns a result for each name. A worker that answers is Empty.
+	Reach(ctx context.Context, workers []*clusterv1.Machine) map[string]restore.Member
+}
+
 // Controller returns the controller. own is the Cluster in which it runs, if any.
 //
 // It watches only Clusters. Machines send no events about etcd, so it has to poll anyway, and healthy clusters cost it nothing.

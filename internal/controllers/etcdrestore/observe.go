@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -171,6 +172,9 @@ func (o observer) observeProposal(ctx context.Context, reader engine.Reader, s *
 	s.OwnCluster = s.Workload.OK() && storesItself(ctx, reader, s.Cluster)
 	current := newState(*s)
 	proposal := assignRoles(current, request)
+	if systems, reaches := o.systems.(Workers); reaches && isTotalLoss(proposal, request) {
+		maps.Copy(s.Members, systems.Reach(ctx, placedWorkers(current)))
+	}
 	if !needsSnapshot(proposal, request) {
 		return nil
 	}

@@ -16,8 +16,10 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // Workload is the content of a restored cluster.
@@ -32,6 +34,8 @@ type Workload struct {
 	ReadyInCache []string
 	// StalePods are on Nodes whose machines are gone.
 	StalePods []plan.Ref
+	// Claims are those with a local volume, by its host. They are read at the end of a restore that has given up disks.
+	Claims map[string][]string
 }
 
 // liveReader returns the client for writes, because only that one reads Nodes past the cache, which may be from before the restore.
@@ -87,8 +91,28 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s state) (Worklo
 			workload.Alive = append(workload.Alive, lease.Name)
 		}
 	}
+	if s.running.Volumes != nil && s.running.Step == restore.Registering {
+		if workload.Claims, err = observeClaims(ctx, live); err != nil {
+			return workload, err
+		}
+	}
 	workload.StalePods, err = observeStalePods(ctx, live, s, workload)
 	return workload, err
+}
+
+func observeClaims(ctx context.Context, live client.Reader) (map[string][]string, error) {
+	list, claims := &corev1.PersistentVolumeList{}, map[string][]string{}
+	if err := live.List(ctx, list); err != nil {
+		return nil, fmt.Errorf("list PersistentVolumes: %w", err)
+	}
+	for i := range list.Items {
+		// A snapshot from the middle of a task may have only the copy.
+		if volume, hasData := volumes.From(&list.Items[i]); hasData && !volume.Foreign && (volume.InUse() || volume.Copy) {
+			host := volumes.HostOf(&list.Items[i])
+			claims[host] = append(claims[host], volume.Claim)
+		}
+	}
+	return claims, nil
 }
 
 // observeStalePods also covers Nodes that the Machine controller has deleted already. kubeadm finds the members of etcd by their Pods.

@@ -16,7 +16,7 @@ import (
 func endpointLimits(s state, proposal restore.Proposal) (notes []string, refusal string) {
 	for _, machine := range s.controlPlanes {
 		switch {
-		case proposal.Target != "" || !hosts.IsEndpoint(s.Cluster, machine):
+		case proposal.Target != "" || !hosts.IsEndpoint(s.Cluster, machine) || s.Members[machine.Name].Reinstalled:
 		case slices.Contains(proposal.Survivors, machine.Name):
 			return nil, fmt.Sprintf("Machine %s cannot take the data, and a new one needs its Host, which has the endpoint; "+
 				"make sure that you have a snapshot, switch the host off, and repeat the command with --fenced %s",

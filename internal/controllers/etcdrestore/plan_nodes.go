@@ -76,7 +76,8 @@ func staleNodes(s state, workload Workload) []corev1.Node {
 	return slices.DeleteFunc(slices.Clone(workload.Nodes), func(node corev1.Node) bool {
 		_, controlPlane := node.Labels[controlPlaneRole]
 		silent := s.running.Step == restore.Registering && !slices.Contains(workload.Alive, node.Name)
-		ours := controlPlane || names[node.Name] || silent && node.Annotations[clusterv1.MachineAnnotation] != ""
+		owner := node.Annotations[clusterv1.MachineAnnotation]
+		ours := controlPlane || names[node.Name] || slices.Contains(s.running.Workers, owner) || silent && owner != ""
 		// A cloud's controller sets the provider ID some time after the registration.
 		return !ours || node.Spec.ProviderID == "" || present[node.Spec.ProviderID]
 	})

@@ -24,11 +24,13 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 		return proposal, problem
 	}
 	for _, name := range request.Fenced {
-		if s.machine(name) == nil && (s.running == nil || !slices.Contains(s.running.Lost, name)) {
-			return proposal, fmt.Sprintf("the control plane has no Machine %.100q; correct --fenced", name)
+		if !slices.ContainsFunc(s.Machines, func(machine *clusterv1.Machine) bool { return isNamed(machine, name) }) && !s.deletes(name) {
+			return proposal, fmt.Sprintf("the cluster has no Machine or Node %.100q; correct --fenced", name)
 		}
 	}
 	proposal = assignRoles(s, request)
+	addWorkers(s, request, &proposal)
+	addDisks(s, request, &proposal)
 	for _, name := range proposal.Unfenced {
 		if member := s.Members[name]; member.Alive && !proposal.Manual {
 			return proposal, fmt.Sprintf("Machine %s may have the newest data: %s; remove the cause, and repeat the command. "+
@@ -58,7 +60,7 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 	case needsSnapshot(proposal, request):
 		proposal.Snapshot = new(s.Source.Value)
 		proposal.Snapshot.Nodes = nil
-		proposal.Notes = append(proposal.Notes, changesSince(s, s.Source.Value)...)
+		proposal.Notes = append(proposal.Notes, changesSince(s, s.Source.Value, proposal.Workers)...)
 	case !proposal.Manual && s.running == nil && quorumProblem(s) == "" && updateNotes(s, proposal) == nil:
 		proposal.Notes = append(proposal.Notes, "etcd runs on most Machines. If only the network, the endpoint or the API servers fail, a recovery does not help.")
 	}
@@ -71,7 +73,7 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 // lostVolumes asks for consent before the first member is fenced. Claims cannot be deleted without an API, so that is left to the user.
 func lostVolumes(s state, proposal restore.Proposal) (notes []string, refusal string) {
 	replaced := slices.DeleteFunc(slices.Clone(s.controlPlanes), func(machine *clusterv1.Machine) bool {
-		return machine.Name == proposal.Target || isHostDeleted(machine)
+		return machine.Name == proposal.Target || isHostDeleted(machine) || slices.Contains(proposal.Disks, machine.Name)
 	})
 	for _, machine := range replaced {
 		if warning := volumes.LossWarning(machine); warning != "" {
@@ -80,7 +82,7 @@ func lostVolumes(s state, proposal restore.Proposal) (notes []string, refusal st
 	}
 	for _, machine := range s.Machines {
 		moved := slices.DeleteFunc(volumes.Guarded(machine), func(v volumes.Volume) bool {
-			return proposal.Snapshot == nil || !v.Switched.After(proposal.Snapshot.Time)
+			return proposal.Snapshot == nil || slices.Contains(proposal.Disks, machine.Name) || !v.Switched.After(proposal.Snapshot.Time)
 		})
 		if len(moved) > 0 {
 			notes = append(notes, fmt.Sprintf("The snapshot has old folders for %s. Their data on Machine %s will be neither used nor guarded: "+
@@ -126,8 +128,7 @@ func assignRoles(s state, request restore.Request) restore.Proposal {
 			continue
 		}
 		proposal.Lost = append(proposal.Lost, machine.Name)
-		confirmed := slices.Contains(request.Fenced, machine.Name) || s.running != nil && slices.Contains(s.running.Lost, machine.Name)
-		if member.State == restore.Running || mayRunEtcd(machine, member) && !confirmed {
+		if member.State == restore.Running || mayRunEtcd(machine, member) && !isFenced(s, request, machine) {
 			proposal.Unfenced = append(proposal.Unfenced, machine.Name)
 		}
 		if member.Problem != "" {
@@ -164,14 +165,14 @@ func mayBeBroken(machine *clusterv1.Machine) bool {
 	return machines.RemediationRequested(machine) || update.Restarts() || update.Damaged || update.Step == inplace.Unknown || hostcare.RecordOf(machine).MayBeOff()
 }
 
-func changesSince(s state, source restore.Snapshot) []string {
+func changesSince(s state, source restore.Snapshot, lost []string) []string {
 	var notes, younger []string
 	gone := slices.Clone(source.Nodes)
 	for _, machine := range s.Machines {
 		node := machine.Status.NodeRef.Name
 		if at := slices.Index(gone, node); at >= 0 {
 			gone = slices.Delete(gone, at, at+1)
-		} else if node != "" && !slices.Contains(s.controlPlanes, machine) {
+		} else if node != "" && !slices.Contains(s.controlPlanes, machine) && !slices.Contains(lost, machine.Name) {
 			younger = append(younger, node)
 		}
 	}

@@ -98,7 +98,9 @@ func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 // isLossProven reports whether the quorum cannot return, and every other machine can be fenced.
 func isLossProven(s state) bool {
 	all := voters(s)
-	left := slices.DeleteFunc(slices.Clone(all), func(machine *clusterv1.Machine) bool { return s.Members[machine.Name].State == restore.Gone })
+	left := slices.DeleteFunc(slices.Clone(all), func(machine *clusterv1.Machine) bool {
+		return s.Members[machine.Name].State == restore.Gone && !s.Members[machine.Name].Reinstalled // whoever installs hosts may not be done
+	})
 	roles := assignRoles(s, restore.Request{})
 	return len(all) > 0 && len(left) < etcd.Quorum(len(all)) && len(roles.Unfenced) == 0 && !roles.Manual
 }

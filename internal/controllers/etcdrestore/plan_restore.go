@@ -117,6 +117,11 @@ func fence(s state) plan.Decision {
 		return startAgain(s, "the Machines with etcd's data are gone")
 	}
 	removal := remove(s, lostMachines(s), "it is lost, and its etcd member must not return")
+	if workers := remove(s, lostWorkers(s), "it is lost, and a successor needs its place"); removal == nil {
+		removal = workers
+	} else if workers != nil && removal.Outcome.Kind == plan.Acting {
+		removal.Actions = append(removal.Actions, workers.Actions...)
+	}
 	if removal == nil {
 		return install(s, source)
 	}
@@ -171,6 +176,9 @@ func leavingWorkers(s state) []string {
 func advance(s state, step restore.Step, reason string) plan.Action {
 	record := *s.running
 	record.Step, record.Target, record.Since = step, s.target.Name, s.Now.UTC().Truncate(time.Second)
+	if step == restore.Done && record.Volumes != nil {
+		record.Volumes = strandedClaims(s)
+	}
 	return annotate(kind, s.Cluster, reason, map[string]string{clusterv1.EtcdRestoreAnnotation: restore.Encode(record)})
 }
 
@@ -195,6 +203,9 @@ func isHostDeleted(machine *clusterv1.Machine) bool {
 func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
 	if len(list) == 0 {
 		return nil
+	}
+	if consents := giveUpDisks(s, list); len(consents) > 0 {
+		return new(act("giving up the disks of lost Machines", consents...))
 	}
 	if held := volumes.Message(volumes.CopyData, list...); held != "" {
 		return new(plan.Block(clusterv1.RestoreBlockedReason, held).RecheckAt(s.Now.Add(recheckSoon)))

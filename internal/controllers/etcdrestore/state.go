@@ -67,6 +67,11 @@ func (s state) machine(name string) *clusterv1.Machine {
 	return nil
 }
 
+// deletes reports whether the unfinished restore counts a Machine as lost.
+func (s state) deletes(name string) bool {
+	return s.running != nil && (slices.Contains(s.running.Lost, name) || slices.Contains(s.running.Workers, name))
+}
+
 func (s state) inWorkload(kind schema.GroupVersionKind, object metav1.Object) plan.Ref {
 	ref := plan.RefTo(kind, object)
 	ref.Cluster = types.NamespacedName{Namespace: s.Cluster.Namespace, Name: s.Cluster.Name}

@@ -103,10 +103,14 @@ func (o Operator) restartKubelets(ctx context.Context, restart restore.RestartKu
 
 // Inspect looks for etcd on all machines at once.
 func (o Operator) Inspect(ctx context.Context, machines []*clusterv1.Machine) map[string]restore.Member {
+	return forEach(machines, func(machine *clusterv1.Machine) restore.Member { return o.inspect(ctx, machine) })
+}
+
+func forEach(machines []*clusterv1.Machine, inspect func(*clusterv1.Machine) restore.Member) map[string]restore.Member {
 	members := make([]restore.Member, len(machines))
 	var group sync.WaitGroup
 	for i, machine := range machines {
-		group.Go(func() { members[i] = o.inspect(ctx, machine) })
+		group.Go(func() { members[i] = inspect(machine) })
 	}
 	group.Wait()
 	byName := map[string]restore.Member{}
@@ -124,12 +128,34 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) resto
 	if err == nil {
 		facts, err = o.readFacts(ctx, node)
 	}
+	return memberOf(facts, err)
+}
+
+// Reach finds out which workers still answer; these are Empty. It needs no agent, whose upload to all workers would delay the restore.
+func (o Operator) Reach(ctx context.Context, workers []*clusterv1.Machine) map[string]restore.Member {
+	return forEach(workers, func(machine *clusterv1.Machine) restore.Member {
+		limited, cancel := context.WithTimeout(ctx, inspectTimeout)
+		defer cancel()
+		node, err := o.Machines.Connect(limited, machine)
+		if node.Inspect != nil {
+			node.Stream = node.Inspect
+		}
+		if err == nil {
+			err = node.Run(limited, ":", nil, io.Discard)
+		}
+		return memberOf(protocol.Etcd{}, err)
+	})
+}
+
+func memberOf(facts protocol.Etcd, err error) restore.Member {
 	fencedBy, installedBy := facts.FencedBy, facts.InstalledBy
 	switch {
 	case errors.Is(err, access.ErrUnsupported):
 		return restore.Member{State: restore.Unsupported}
 	case errors.Is(err, access.ErrGone):
 		return restore.Member{State: restore.Gone}
+	case errors.Is(err, access.ErrReinstalled):
+		return restore.Member{State: restore.Gone, Reinstalled: true}
 	case err != nil:
 		return restore.Member{State: restore.Silent, Problem: err.Error(), Alive: errors.Is(err, access.ErrNoAgent)}
 	case !facts.HasData && facts.Running:

@@ -122,19 +122,25 @@ func (f *findings) checkIdentity(host *hostsv1.Host, system hostsv1.HostSystem, 
 		what, remedy string
 		of           func(hostsv1.HostSystem) string
 		report       func(hostsv1.Check, string, string)
+		// survives is true if a server can have it after a new installation. The Host with its former address then does not answer.
+		survives bool
 	}{
 		{"machine ID", "if it is a clone, remove /etc/machine-id, run systemd-machine-id-setup and reboot; if it is the same machine, remove one Host",
-			func(s hostsv1.HostSystem) string { return s.MachineID }, f.fail},
-		{"host name", "set another with hostnamectl set-hostname", func(s hostsv1.HostSystem) string { return s.Hostname }, f.fail},
-		{"MAC address", "give the machine another in its hypervisor", func(s hostsv1.HostSystem) string { return s.MACAddress }, f.fail},
+			func(s hostsv1.HostSystem) string { return s.MachineID }, f.fail, false},
+		{"host name", "set another with hostnamectl set-hostname", func(s hostsv1.HostSystem) string { return s.Hostname }, f.fail, true},
+		{"MAC address", "give the machine another in its hypervisor", func(s hostsv1.HostSystem) string { return s.MACAddress }, f.fail, true},
 		// Only cloud providers and some storage drivers use it, and cheap boards all have the same.
-		{"product UUID", "give the machine another in its hypervisor", func(s hostsv1.HostSystem) string { return s.ProductUUID }, f.warn},
+		{"product UUID", "give the machine another in its hypervisor", func(s hostsv1.HostSystem) string { return s.ProductUUID }, f.warn, true},
 	} {
 		value := identity.of(system)
-		if at := slices.IndexFunc(others, func(other hostsv1.Host) bool {
+		same := func(other hostsv1.Host) bool {
 			return other.Name != host.Name && value != "" && identity.of(other.Status.System) == value
-		}); at >= 0 {
+		}
+		if at := slices.IndexFunc(others, func(other hostsv1.Host) bool { return same(other) && (!identity.survives || !Unreachable(&other)) }); at >= 0 {
 			identity.report(hostsv1.CheckIdentity, fmt.Sprintf("Host %s has the same %s", others[at].Name, identity.what), identity.remedy)
+		} else if at := slices.IndexFunc(others, same); at >= 0 {
+			f.warn(hostsv1.CheckIdentity, fmt.Sprintf("Host %s, which does not answer, has the same %s", others[at].Name, identity.what),
+				"if that host may return, "+identity.remedy)
 		}
 	}
 }

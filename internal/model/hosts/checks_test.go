@@ -159,3 +159,16 @@ func TestBlameForClosedPorts(t *testing.T) {
 		}
 	}
 }
+
+func TestServerMayReturnAtAnotherAddress(t *testing.T) {
+	host, old := available("a", ""), available("b", "")
+	old.Status.Conditions = []metav1.Condition{{Type: hostsv1.ReachableCondition, Status: metav1.ConditionFalse}}
+	facts := barelyFit(host)
+	facts.System.Hostname, facts.System.MACAddress = "b", "mac-b"
+	if found := CheckFree(&host, facts, []hostsv1.Host{old}); len(found) != 2 || Errors(found) != "" {
+		t.Errorf("got %v; want two warnings", found)
+	}
+	if facts.System.MachineID = "id-b"; Errors(CheckFree(&host, facts, []hostsv1.Host{old})) == "" {
+		t.Error("the same installation may be two Hosts")
+	}
+}

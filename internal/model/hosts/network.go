@@ -126,6 +126,11 @@ func (n Need) Recheck(host hostsv1.Host, facts Facts, all []hostsv1.Host) string
 	return n.withNodes(all, host.Name).networkMismatch(&host)
 }
 
+// OutsideEndpoint reports whether a Host has no address in the network of the virtual IP.
+func (n Need) OutsideEndpoint(host *hostsv1.Host) bool {
+	return n.VirtualIP.IsValid() && !addressNear(host.Status.System, n.VirtualIP).IsValid()
+}
+
 func (n Need) networkMismatch(host *hostsv1.Host) string {
 	own := n.address(host)
 	outside := own.IsValid() && n.network.IsValid() && !own.Contains(n.network)

@@ -21,6 +21,8 @@ const (
 
 	// Unread is the name in a consent for volumes that cannot be listed.
 	Unread = "unread"
+	// WholeDisk is the consent of a restore of etcd for all volumes of a lost Machine. Their claims stay, so that no Pod starts on an empty one.
+	WholeDisk = "whole-disk"
 
 	// maxRecorded keeps the record and the consent below the limit for annotations, even with the longest names.
 	maxRecorded = 200
@@ -95,6 +97,9 @@ func Discards(machine *clusterv1.Machine, volume string) bool {
 
 // AtRisk returns the volumes for which a Machine must not be deleted.
 func AtRisk(machine *clusterv1.Machine) []Volume {
+	if Discards(machine, WholeDisk) {
+		return nil
+	}
 	return slices.DeleteFunc(Guarded(machine), func(volume Volume) bool { return Discards(machine, volume.Name) })
 }
 

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"filippo.io/age"
@@ -20,6 +21,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -37,13 +39,30 @@ var errReplaced = errors.New("the request has expired, or another one has replac
 func Running(cluster *clusterv1.Cluster, request restore.Request, again bool) (*restore.Record, error) {
 	record, _ := restore.RecordOf(cluster) // a new restore replaces an unreadable record
 	switch {
-	case record == nil || record.Step == restore.Done || again:
+	case record == nil || again:
+		return nil, nil
+	case record.Step == restore.Done && (record.Volumes == nil || request.Snapshot != "" && request.Snapshot != record.SnapshotName() ||
+		conditions.HasStatus(cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue)):
 		return nil, nil
 	case request.Snapshot != "" && request.Snapshot != record.SnapshotName():
 		return nil, errors.New("a restore of other data is in progress; wait for its end, or replace it with --again")
 	default:
 		return record, nil
 	}
+}
+
+// AwaitApproved returns the Cluster when the request of an interrupted command has begun, or is refused.
+func AwaitApproved(ctx context.Context, c client.Client, cluster *clusterv1.Cluster) (*clusterv1.Cluster, error) {
+	present, _ := restore.RequestOf(cluster)
+	if paused, _ := lifecycle.Paused(cluster, cluster); paused || present == nil || !present.Approved {
+		return cluster, nil
+	}
+	r := &Request{c, cluster, *present}
+	err := r.await(ctx, beginTimeout, func() bool {
+		present, _ = restore.RequestOf(r.cluster)
+		return present == nil || !present.Approved
+	})
+	return r.cluster, err
 }
 
 // Request is one request at a Cluster.
@@ -55,7 +74,7 @@ type Request struct {
 
 // NewRequest writes nothing yet.
 func NewRequest(c client.Client, cluster *clusterv1.Cluster, value restore.Request) *Request {
-	value.ID = rand.Text()[:12]
+	value.ID, value.Whole = rand.Text()[:12], true
 	return &Request{c, cluster, value}
 }
 
@@ -105,12 +124,12 @@ func FileKey(proposal restore.Proposal, keys []age.Identity) ([]byte, error) {
 	}
 }
 
-// Approve returns when the restore has begun.
+// Approve returns when the restore has begun. It confirms the Unfenced of the proposal.
 func (r *Request) Approve(ctx context.Context, fileKey []byte) (*restore.Record, error) {
 	if err := r.storeKey(ctx, fileKey); err != nil {
 		return nil, err
 	}
-	r.value.Approved = true
+	r.value.Approved, r.value.Fenced = true, slices.Concat(r.value.Fenced, r.value.Proposal.Unfenced)
 	if err := r.write(ctx, restore.Encode(r.value), r.isPresent); err != nil {
 		return nil, err
 	}

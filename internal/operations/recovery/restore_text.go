@@ -6,21 +6,23 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"k8s.io/utils/ptr"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// Rows returns a table with the fate of each Machine of the control plane.
+// Rows returns a table with the fate of each Machine of the control plane, and of the lost workers.
 func Rows(proposal restore.Proposal) [][]string {
 	rows := [][]string{{"MACHINE", "ACTION"}}
 	for _, name := range proposal.Survivors {
@@ -33,29 +35,17 @@ func Rows(proposal restore.Proposal) [][]string {
 	for _, name := range proposal.Lost {
 		rows = append(rows, []string{name, "delete it with its disks, before the restore"})
 	}
+	for _, name := range proposal.Workers {
+		rows = append(rows, []string{name, "delete this worker with its disks; replace it after the restore"})
+	}
 	if proposal.Target == "" {
 		rows = append(rows, []string{"(new)", "create it with the restored data"})
 	}
 	return rows
 }
 
-// Consequences returns the source of the data and the losses, as lines.
-func Consequences(proposal restore.Proposal, now time.Time) []string {
-	lines := []string{"The data comes from the surviving member with the highest revision. Recent writes may be lost."}
-	if source := proposal.Snapshot; source != nil {
-		lines = []string{
-			fmt.Sprintf("The data comes from snapshot %s of %s, %s ago.", source.Name, source.Time.UTC().Format(time.RFC3339), phrase.Duration(now.Sub(source.Time))),
-			"All later writes are lost: younger Pods stop, and deleted objects return. Volumes do not change.",
-		}
-	} else if proposal.Manual {
-		lines = []string{"You supply the data. Recent writes may be lost."}
-	}
-	lines = append(lines, "The API is down meanwhile. Workers stay: their kubelets restart, and their containers keep running.")
-	return append(lines, proposal.Notes...)
-}
-
-// CheckFence returns an error if machines may still run their members.
-func CheckFence(proposal restore.Proposal, confirmed []string) error {
+// checkFence returns an error if machines may still run their members.
+func checkFence(proposal restore.Proposal, confirmed []string) error {
 	if len(proposal.Unfenced) == 0 {
 		return nil
 	}
@@ -70,11 +60,11 @@ func fencedFlag(proposal restore.Proposal, confirmed []string) string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(slices.Concat(proposal.Unfenced, confirmed)))), ",")
 }
 
-// Steps returns the progress of one restore, until the control plane has all its Machines again.
+// Steps returns the progress of one restore, until the cluster has all its Machines again.
 func Steps(tree clustertree.Tree, id int64) []diagnosis.Step {
-	step, detail := restore.Fencing, ""
+	step, detail, replacesWorkers := restore.Fencing, "", false
 	if record, _ := restore.RecordOf(tree.Cluster); record != nil && record.ID >= id {
-		step = record.Step
+		step, replacesWorkers = record.Step, len(record.Workers) > 0
 	}
 	if condition := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.RestoringEtcdCondition); condition != nil {
 		detail = condition.Message
@@ -86,11 +76,27 @@ func Steps(tree clustertree.Tree, id int64) []diagnosis.Step {
 		whole.Done = step == restore.Done && min(int32(len(ready)), ptr.Deref(status.AvailableReplicas, 0)) >= *status.DesiredReplicas
 		whole.Detail = fmt.Sprintf("%d of %d Machines are available", len(ready), *status.DesiredReplicas)
 	}
-	return []diagnosis.Step{
+	steps := []diagnosis.Step{
 		{Title: "Old members are fenced", Done: step.After(restore.Fencing), Detail: detail},
 		{Title: "API answers with the restored data", Done: step.After(restore.Starting), Detail: detail},
 		{Title: "Nodes are registered", Done: step == restore.Done, Detail: detail},
 		whole,
+	}
+	if replacesWorkers {
+		steps = append(steps, workersStep(tree, step))
+	}
+	return steps
+}
+
+// workersStep does not wait for workers from before the restore, which the user has kept although they may be down.
+func workersStep(tree clustertree.Tree, step restore.Step) diagnosis.Step {
+	record, _ := restore.RecordOf(tree.Cluster)
+	present := slices.DeleteFunc(tree.WorkerMachines(), func(m clusterv1.Machine) bool {
+		return machines.Deleting(&m) || !machines.Available(&m) && lifecycle.Created(&m).Unix() >= record.ID
+	})
+	wanted := creation.DesiredWorkers(tree)
+	return diagnosis.Step{
+		Title: "Workers are replaced", Done: step == restore.Done && len(present) >= wanted, Detail: fmt.Sprintf("%d of %d Machines", len(present), wanted),
 	}
 }
 
@@ -98,20 +104,43 @@ func Steps(tree clustertree.Tree, id int64) []diagnosis.Step {
 func Problems(tree clustertree.Tree) []diagnosis.Problem {
 	record, _ := restore.RecordOf(tree.Cluster)
 	own := slices.DeleteFunc(diagnosis.ClusterProblems(tree), func(p diagnosis.Problem) bool {
-		return p.Condition.Type != clusterv1.RestoringEtcdCondition && p.Condition.Type != clusterv1.PausedCondition
+		return !slices.Contains([]string{clusterv1.RestoringEtcdCondition, clusterv1.PausedCondition, configv1.ProgramsAvailableCondition}, p.Condition.Type)
 	})
 	if record == nil {
 		return own
 	}
+	passes := passingProblems(tree, record)
 	tree.Machines = slices.DeleteFunc(slices.Clone(tree.Machines), func(m clusterv1.Machine) bool {
 		return machines.Deleting(&m) || record.Step != restore.Done && !record.IsTarget(&m)
 	})
 	if record.Step != restore.Done {
 		tree.ControlPlane = nil // its conditions repeat the problems of all Machines
 	}
+	list := diagnosis.ControlPlaneProblems(tree)
+	if record.Step == restore.Done && len(record.Workers) > 0 {
+		tree.Machines = slices.DeleteFunc(tree.Machines, func(m clusterv1.Machine) bool { return lifecycle.Created(&m).Unix() < record.ID })
+		tree.MachineSets, tree.MachineDeployments, tree.MachinePools = nil, nil, nil
+		list = append(list, diagnosis.WorkerProblems(tree)...)
+	}
+	for i := range list {
+		list[i].NeedsAction = list[i].NeedsAction && !passes[list[i].Condition.Reason]
+	}
 	// The failure of an update stays on record while its Machine starts with the restored data, and afterwards.
-	return diagnosis.ActionFirst(own, slices.DeleteFunc(diagnosis.ControlPlaneProblems(tree), func(p diagnosis.Problem) bool {
+	return diagnosis.ActionFirst(own, slices.DeleteFunc(list, func(p diagnosis.Problem) bool {
 		failed := diagnosis.StoppedMachine(tree, p.Condition)
 		return failed != nil && (record.Step != restore.Done || !inplace.RecordOf(failed).Damaged)
 	}))
+}
+
+// passingProblems has the reasons that end no wait now. A new Machine may get the Host of a lost one, and a lack of Hosts must not keep the
+// volumes from the Machines that have one.
+func passingProblems(tree clustertree.Tree, record *restore.Record) map[string]bool {
+	programs := conditions.Find(tree.Cluster.Status.Conditions, configv1.ProgramsAvailableCondition)
+	return map[string]bool{
+		hostsv1.BundleNotAvailableReason: programs != nil, "ImageNotAvailable": programs != nil, // that condition reports a failure
+		hostsv1.NoHostFitsReason: slices.ContainsFunc(tree.Machines, func(m clusterv1.Machine) bool {
+			return record.Step == restore.Fencing && slices.Contains(slices.Concat(record.Lost, record.Workers), m.Name) ||
+				tree.HostOf(m.Name) != "" && lifecycle.Created(&m).Unix() >= record.ID && !machines.Available(&m)
+		}),
+	}
 }

@@ -19,6 +19,8 @@ var (
 	ErrUnsupported = errors.New("its provider runs no commands on machines")
 	// ErrGone proves that a machine has existed and will never run again. Other errors prove nothing.
 	ErrGone = errors.New("the machine does not exist any more")
+	// ErrReinstalled reports a host that answers without any trace of its machine.
+	ErrReinstalled = errors.New("its host was installed again")
 )
 
 // Provider finds the machines of Machines.

@@ -35,6 +35,8 @@ type Member struct {
 	Problem string
 	// Alive is true for a Silent machine that answers, but cannot be inspected. It may have the newest data.
 	Alive bool
+	// Reinstalled is true for a Gone machine whose host can take its successor.
+	Reinstalled bool
 	// FencedBy is the ID of the restore that has stopped the old member, and InstalledBy that of the last Install; 0 for none.
 	FencedBy, InstalledBy int64
 }

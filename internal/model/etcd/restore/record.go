@@ -24,10 +24,14 @@ type Request struct {
 	ID string `json:"id"`
 	// Snapshot is empty to recover from a lost quorum, with the best data that exists.
 	Snapshot string `json:"snapshot,omitempty"`
-	// Fenced are Machines that the user has switched off permanently.
+	// Fenced are Machines, or their Nodes, that the user has switched off permanently.
 	Fenced []string `json:"fenced,omitempty"`
 	// Manual is true if the user runs the commands on the machines.
 	Manual bool `json:"manual,omitempty"`
+	// Whole is true if the user is shown the lost workers and volumes, and brings them back too.
+	Whole bool `json:"whole,omitempty"`
+	// Asks is true if the user is asked about the Unfenced. Workers that do not answer then count as lost, and are among them.
+	Asks bool `json:"asks,omitempty"`
 
 	// The controller sets Answered, and Proposal or Refusal.
 	Answered time.Time `json:"answered,omitzero"`
@@ -45,12 +49,18 @@ type Proposal struct {
 	Survivors []string `json:"survivors,omitempty"`
 	// Lost are all others. They are deleted before the restore.
 	Lost []string `json:"lost,omitempty"`
+	// Workers are lost too, and are deleted with them.
+	Workers []string `json:"workers,omitempty"`
+	// Disks are the deleted Machines whose volumes are given up. Their claims stay, for their backups.
+	Disks []string `json:"disks,omitempty"`
+	// Silent are those of them that do not answer, so their data may still exist.
+	Silent []string `json:"silent,omitempty"`
 	// Target is the Survivor that runs the restored member; empty for a new Machine.
 	Target string `json:"target,omitempty"`
 	// Undo is a Survivor on which an unfinished restore has installed a snapshot. Its database from before that counts.
 	Undo   string `json:"undo,omitempty"`
 	Manual bool   `json:"manual,omitempty"`
-	// Unfenced are lost Machines that may still run etcd. They keep a restore from beginning.
+	// Unfenced are lost Machines that may still run. They keep a restore from beginning.
 	Unfenced []string `json:"unfenced,omitempty"`
 	// Notes are for the user.
 	Notes []string `json:"notes,omitempty"`
@@ -59,7 +69,8 @@ type Proposal struct {
 // SameEffect reports whether two proposals treat all Machines and the data alike.
 func (p Proposal) SameEffect(other Proposal) bool {
 	return p.SnapshotName() == other.SnapshotName() && p.Target == other.Target && p.Manual == other.Manual && p.Undo == other.Undo &&
-		slices.Equal(p.Survivors, other.Survivors) && slices.Equal(p.Lost, other.Lost)
+		slices.Equal(p.Survivors, other.Survivors) && slices.Equal(p.Lost, other.Lost) && slices.Equal(p.Workers, other.Workers) &&
+		slices.Equal(p.Disks, other.Disks) && slices.Equal(p.Silent, other.Silent)
 }
 
 // SnapshotName is empty without a Snapshot.
@@ -109,6 +120,17 @@ type Record struct {
 	Request string    `json:"request,omitempty"`
 	Step    Step      `json:"step"`
 	Since   time.Time `json:"since"`
+	// Volumes is set from the loss of Disks until a command has restored their backups.
+	Volumes *Volumes `json:"volumes,omitempty"`
+}
+
+// Volumes is the part of a restore that follows the step Done.
+type Volumes struct {
+	// Since is the ID of the restore that has given up the first disk. Younger Machines have none of the data.
+	Since int64 `json:"since"`
+	// Claims are those of the restored cluster whose disks are gone. More counts the ones that do not fit into the record.
+	Claims []string `json:"claims,omitempty"`
+	More   int      `json:"more,omitempty"`
 }
 
 // IsTarget reports whether a Machine runs the restored member.

@@ -25,7 +25,7 @@ func Steps(tree clustertree.Tree) []diagnosis.Step {
 	if len(tree.ResourceSets) > 0 {
 		list = append(list, networkStep(tree))
 	}
-	workersWanted := desiredWorkers(tree)
+	workersWanted := DesiredWorkers(tree)
 	if workersWanted > 0 {
 		joined := countJoined(tree.WorkerMachines())
 		list = append(list, diagnosis.Step{
@@ -105,7 +105,8 @@ func desiredControlPlaneMachines(tree clustertree.Tree) int {
 	return len(tree.ControlPlaneMachines())
 }
 
-func desiredWorkers(tree clustertree.Tree) int {
+// DesiredWorkers counts the workers that a cluster should have.
+func DesiredWorkers(tree clustertree.Tree) int {
 	count := 0
 	for _, deployment := range tree.MachineDeployments {
 		count += int(ptr.Deref(deployment.Spec.Replicas, 1))

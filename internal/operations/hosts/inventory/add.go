@@ -179,7 +179,19 @@ func (a *addition) finish(ctx context.Context, candidates []*candidate, oldKeys 
 	if err == nil {
 		added, err = a.Check(ctx, names)
 	}
+	// A restored management cluster may not have noticed yet that the Host with the server's former address is gone.
+	if err == nil && slices.ContainsFunc(added, seemsClone) {
+		if _, err = a.Check(ctx, nil); err == nil {
+			added, err = a.Check(ctx, names)
+		}
+	}
 	return added, errors.Join(append(failures, err)...)
+}
+
+func seemsClone(host hostsv1.Host) bool {
+	return slices.ContainsFunc(host.Status.Findings, func(f hostsv1.Finding) bool {
+		return f.Check == hostsv1.CheckIdentity && f.Severity == hostsv1.SeverityError
+	})
 }
 
 func sameServer(spec hostsv1.SSHServer, d destination) bool {

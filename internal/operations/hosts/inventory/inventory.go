@@ -65,6 +65,21 @@ func Problem(host *hostsv1.Host) string {
 	return "it is " + hosts.Busy(host)
 }
 
+// Unusable returns an error that names the checked Hosts with a Problem; nil if there are none.
+func Unusable(checked []hostsv1.Host) error {
+	var failed []string
+	for i := range checked {
+		if checked[i].Status.State != "" && Problem(&checked[i]) != "" {
+			failed = append(failed, checked[i].Name)
+		}
+	}
+	if len(failed) == 0 {
+		return nil
+	}
+	return fmt.Errorf("not all Hosts can be used: %s; follow the remedies, then run: slipway host check%s",
+		strings.Join(failed, ", "), operations.NamespaceFlag(checked[0].Namespace))
+}
+
 // Command returns a subcommand of slipway host for a Host.
 func Command(verb string, host *hostsv1.Host) string {
 	return shell.Command("slipway host %s %s%s", verb, host.Name, operations.NamespaceFlag(host.Namespace))

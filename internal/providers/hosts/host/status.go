@@ -27,6 +27,11 @@ func findings(s Snapshot) []hostsv1.Finding {
 			fmt.Sprintf("delete that machine in its management cluster; if that is gone, run slipway host release %s --force", s.Host.Name))
 	case claim == nil:
 		return append(hosts.CheckFree(s.Host, facts, s.Others), trafficFindings(s)...)
+	case isReinstalled(s):
+		// The records of the Machines are all that a recovery knows about the lost volumes.
+		return append(claimError("the host was installed again or released elsewhere, and has nothing of its machine",
+			fmt.Sprintf("if the cluster has lost its API, add all its hosts, and run slipway recover cluster %[1]s; otherwise see slipway why cluster %[1]s",
+				claim.Cluster)), hosts.CheckFree(s.Host, facts, s.Others)...)
 	case hasClaimFile(s.Machine) && !hasClaim(s):
 		return claimError("the host has lost the claim of HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
 			"delete its Machine to replace it")
@@ -37,6 +42,10 @@ func findings(s Snapshot) []hostsv1.Finding {
 		return append(hosts.CheckInUse(s.Host, facts), trafficFindings(s)...)
 	}
 	return nil
+}
+
+func isReinstalled(s Snapshot) bool {
+	return s.Inspection.Problem == nil && hasClaimFile(s.Machine) && s.Inspection.Facts.HasNoNode()
 }
 
 func stateOf(s Snapshot, found []hostsv1.Finding) hostsv1.HostState {
@@ -79,5 +88,9 @@ func status(s Snapshot, found []hostsv1.Finding, outcome plan.Outcome) hostsv1.H
 	next.Conditions = conditions.Update(s.Host.Status.Conditions, s.Host.Generation, s.Now, ready, reachable,
 		lifecycle.DeletingCondition(s.Host, clusterv1.DeletingReason, outcome.Message, s.LastFailure),
 		lifecycle.PausedCondition(lifecycle.Paused(nil, s.Host)))
+	if isReinstalled(s) {
+		reinstalled := conditions.True(hosts.ReinstalledCondition, hosts.ReinstalledCondition, "")
+		next.Conditions = append(next.Conditions, conditions.Update(s.Host.Status.Conditions, s.Host.Generation, s.Now, reinstalled)...)
+	}
 	return next
 }

@@ -24,7 +24,7 @@ const installedScript = `hold "$1"; [ -e "$dir/done/install" ] || fail "the inst
 // inspectingScript holds no lock, so a reader of logs never delays a release.
 const inspectingScript = `ours "$1"; shift; SLIPWAY_SINCE=$(stat -c %Y "$dir/claim") "$@"`
 
-// Connect implements access.Provider. It never proves that a machine is gone: a host that does not answer may run.
+// Connect implements access.Provider. A host that does not answer may run, so only a new installation proves that a machine is gone.
 func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (access.Node, error) {
 	ref, object, host := machine.Spec.InfrastructureRef, &hostsv1.HostMachine{}, &hostsv1.Host{}
 	if ref.APIGroup != hostsv1.GroupVersion.Group || ref.Kind != hostsv1.HostMachineKind {
@@ -39,6 +39,9 @@ func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (acces
 	}
 	if !machines.Owns(machine, object) || !hosts.Holds(object, host) {
 		return access.Node{}, fmt.Errorf("HostMachine %s has no Host for it", ref.Name)
+	}
+	if hosts.Reinstalled(host) {
+		return access.Node{}, access.ErrReinstalled
 	}
 	target, err := c.target(ctx, host.Namespace, OnHost(plan.Ref{}, host))
 	if err != nil {

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+// newestBackups never takes a store that cannot be read for an empty one.
+func newestBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (groups [][]volumetasks.Backup, hasPolicy bool, _ error) {
+	policies := &storagev1.VolumePolicyList{}
+	err := c.List(ctx, policies, client.InNamespace(cluster.Namespace))
+	if meta.IsNoMatchError(err) || err == nil && !slices.ContainsFunc(policies.Items, func(p storagev1.VolumePolicy) bool { return p.Spec.Backups != nil }) {
+		return nil, false, nil
+	}
+	list, err := localvolumes.Backups(ctx, c, nil, client.ObjectKeyFromObject(cluster))
+	if err != nil {
+		return nil, true, fmt.Errorf("list the backups of its volumes: %w; run the command on a machine that reaches their store", err)
+	}
+	return localvolumes.Newest(list), true, nil
+}
+
+func onlyClaims(groups [][]volumetasks.Backup, wanted func(claim string) bool) (kept [][]volumetasks.Backup) {
+	for _, group := range groups {
+		if group = slices.DeleteFunc(slices.Clone(group), func(b volumetasks.Backup) bool { return !wanted(b.Claim) }); len(group) > 0 {
+			kept = append(kept, group)
+		}
+	}
+	return kept
+}
+
+// RestoreVolumes brings back the claims whose disks a finished restore of etcd has given up, and does nothing before its end. It overwrites
+// no data, so it can be repeated. report gets a sentence without its period for each result.
+func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, report func(string)) error {
+	cluster := &clusterv1.Cluster{}
+	if err := tasks.Client.Get(ctx, client.ObjectKeyFromObject(tasks.Cluster), cluster); err != nil {
+		return err
+	}
+	record, _ := restore.RecordOf(cluster)
+	if record == nil || record.Step != restore.Done || record.Volumes == nil || len(record.Volumes.Claims) == 0 {
+		return nil
+	}
+	groups, _, err := newestBackups(ctx, tasks.Client, cluster)
+	if err != nil {
+		return err
+	}
+	claims := record.Volumes.Claims
+	tasks.Cluster, groups = cluster, onlyClaims(groups, func(claim string) bool { return slices.Contains(claims, claim) })
+	saved := localvolumes.Claims(slices.Concat(groups...))
+	if lost := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return slices.Contains(saved, claim) }); len(lost) > 0 {
+		report("Lost without a backup: " + strings.Join(lost, ", ") + ". Their Pods wait; to start them without this data, delete these claims and their Pods")
+	}
+	if len(groups) > 0 {
+		if err := tasks.RestoreAll(ctx, groups, storagev1.RestoreOptions{IfMissing: true}, report); err != nil {
+			return err
+		}
+	}
+	if more := record.Volumes.More; more > 0 {
+		report(fmt.Sprintf("%d more claims have lost their disks. Restore them with: %s", more,
+			shell.Command("slipway volume restore --all --cluster %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))))
+	}
+	return checkPods(ctx, tasks.Client, cluster, saved)
+}
+
+// checkPods keeps a repeated command from reporting success because the data is there, while the application does not run on it.
+func checkPods(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, claims []string) error {
+	list := &storagev1.VolumeTaskList{}
+	if err := c.List(ctx, list, client.InNamespace(cluster.Namespace)); err != nil && !meta.IsNoMatchError(err) {
+		return err
+	}
+	var problems []error
+	for _, task := range list.Items {
+		if record := volumetasks.RecordOf(&task); task.Spec.ClusterName == cluster.Name && slices.Contains(claims, task.Spec.Claim) &&
+			record.Step == volumetasks.Failed && record.Switched && meta.IsStatusConditionTrue(task.Status.GetConditions(), storagev1.PodsStoppedCondition) {
+			problems = append(problems, fmt.Errorf("%s has its data, but its Pods are not ready: %s", task.Spec.Claim, task.Status.Message))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// Finish records that a restore needs no command any more.
+func Finish(ctx context.Context, c client.Client, key client.ObjectKey, id int64) error {
+	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		cluster := &clusterv1.Cluster{}
+		if err := c.Get(ctx, key, cluster); err != nil {
+			return err
+		}
+		record, _ := restore.RecordOf(cluster)
+		if record == nil || record.ID != id || record.Step != restore.Done || record.Volumes == nil {
+			return nil
+		}
+		before := cluster.DeepCopy()
+		record.Volumes = nil
+		cluster.Annotations[clusterv1.EtcdRestoreAnnotation] = restore.Encode(record)
+		return c.Patch(ctx, cluster, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), operations.FieldOwner)
+	})
+}
