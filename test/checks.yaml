@@ -127,6 +127,10 @@ shards:
 - name: hosts-faults
   prepare: make images && hack/prerequisites s3
   e2e: [TestHostsFaults, TestHostsLostQuorum]
+- name: total-loss
+  markdown: true
+  prepare: make images
+  e2e: [TestTotalLossSameAddresses, TestTotalLossOtherAddresses]
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]

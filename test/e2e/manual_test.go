@@ -20,11 +20,16 @@ func (m *managementCluster) follow(page, folder string, replace ...string) {
 	m.t.Helper()
 	text, err := os.ReadFile(filepath.Join(repoRoot, page))
 	m.must(err)
+	m.followText(string(text), folder, replace...)
+}
+
+func (m *managementCluster) followText(text, folder string, replace ...string) {
+	m.t.Helper()
 	manual.Reader{
 		Folder:  folder,
 		Env:     append(commandEnv(m.home), "PATH="+filepath.Dir(slipwayPath)+":"+binariesDir+":"+os.Getenv("PATH")),
 		Replace: append(replace, "/home/you/.slipway", m.home, "/home/you", folder),
-	}.Follow(m.t, string(text))
+	}.Follow(m.t, text)
 }
 
 func TestTutorial(t *testing.T) {

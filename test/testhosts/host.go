@@ -105,6 +105,23 @@ func (h *Host) PowerOff(ctx context.Context) error {
 	return err
 }
 
+// Reinstall replaces the host by an empty one with the same name and address, and with new SSH keys.
+func (h *Host) Reinstall(ctx context.Context) error {
+	if err := h.Destroy(ctx); err != nil {
+		return err
+	}
+	if err := h.create(ctx); err != nil {
+		return err
+	}
+	return h.PowerOn(ctx)
+}
+
+// Destroy removes the host with its disks.
+func (h *Host) Destroy(ctx context.Context) error {
+	_, err := docker(ctx, nil, "rm", "--force", "--volumes", h.container())
+	return err
+}
+
 // StayOff makes the next reboot leave the host off. The result waits for that, and switches it on.
 func (h *Host) StayOff(ctx context.Context) (powerOn func() error, err error) {
 	_, err = docker(ctx, nil, "update", "--restart=no", h.container())
