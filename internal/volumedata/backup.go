@@ -23,8 +23,12 @@ import (
 )
 
 func (j *job) password(ctx context.Context, cluster types.NamespacedName) (string, error) {
+	return readPassword(ctx, j.Objects, cluster)
+}
+
+func readPassword(ctx context.Context, reader client.Reader, cluster types.NamespacedName) (string, error) {
 	secret := &corev1.Secret{}
-	err := j.Objects.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: volumetasks.KeyName(cluster.Name)}, secret)
+	err := reader.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: volumetasks.KeyName(cluster.Name)}, secret)
 	// Files add line ends and byte order marks.
 	password := strings.Trim(string(secret.Data[volumetasks.KeyEntry]), " \t\r\n\ufeff")
 	if client.IgnoreNotFound(err) == nil && password == "" {

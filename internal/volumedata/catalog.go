@@ -13,14 +13,15 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
@@ -29,11 +30,82 @@ import (
 // Below the folder of a cluster, each claim has a repository, and a folder with a description for each backup.
 const repositories, descriptions = "volumes", volumetasks.DescriptionsFolder
 
-// maxBackups limits the requests of one list.
-const maxBackups = 20000
+// These limit the requests and the memory of one list.
+const maxBackups, maxListBytes = 20000, 256 << 20
 
-// List returns the backups of a claim, or with an empty name of all, newest first. It leaves out damaged descriptions.
+// catalog compares the descriptions with the snapshots, which users can remove and repair with restic.
+type catalog struct {
+	// backups are newest first, and include the repaired ones, which lack a description in the store. gone have no snapshot.
+	backups, repaired, gone []volumetasks.Backup
+}
+
+// List returns the backups of a claim, or with an empty name of all, newest first. It leaves out damaged descriptions, and the snapshots
+// that were repaired since the last backup or prune, which only Find can read.
 func List(ctx context.Context, from *store.Store, cluster types.NamespacedName, claim string) ([]volumetasks.Backup, error) {
+	found, err := readCatalog(ctx, from, cluster, claim, "")
+	return found.backups, err
+}
+
+func (r *repository) catalog(ctx context.Context, password string) (catalog, error) {
+	return readCatalog(ctx, r.store, r.cluster, r.claim, password)
+}
+
+// readCatalog reads the descriptions first, because they are written last.
+func readCatalog(ctx context.Context, from *store.Store, cluster types.NamespacedName, claim, password string) (all catalog, _ error) {
+	described, err := readDescriptions(ctx, from, cluster, claim)
+	if err != nil {
+		return all, err
+	}
+	parts := make([]catalog, len(described))
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(8)
+	for i, name := range slices.Sorted(maps.Keys(described)) {
+		reads.Go(func() error {
+			r, err := openRepository(from, cluster, name)
+			if err == nil {
+				parts[i], err = r.compare(ctx, described[name], password)
+			}
+			return err
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return all, err
+	}
+	for _, part := range parts {
+		all.backups, all.repaired, all.gone = append(all.backups, part.backups...), append(all.repaired, part.repaired...), append(all.gone, part.gone...)
+	}
+	// A repair can leave the damaged snapshot beside its own.
+	slices.SortStableFunc(all.backups, func(a, b volumetasks.Backup) int {
+		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Claim, b.Claim), cmp.Compare(strconv.FormatBool(b.Repaired), strconv.FormatBool(a.Repaired)))
+	})
+	return all, nil
+}
+
+func (r *repository) compare(ctx context.Context, described []volumetasks.Backup, password string) (c catalog, _ error) {
+	snapshots, err := r.dir.Sizes(ctx, "snapshots/")
+	for _, b := range described {
+		if _, found := snapshots["snapshots/"+b.ID]; found {
+			c.backups = append(c.backups, b)
+		} else {
+			c.gone = append(c.gone, b)
+		}
+		delete(snapshots, "snapshots/"+b.ID)
+	}
+	var others []string
+	for _, name := range slices.Sorted(maps.Keys(snapshots)) {
+		if id := strings.TrimPrefix(name, "snapshots/"); isID(id) {
+			others = append(others, id)
+		}
+	}
+	if len(others) > 0 && password != "" {
+		c.repaired, err = r.describeRepaired(ctx, password, others, c)
+		c.backups = append(c.backups, c.repaired...)
+	}
+	return c, err
+}
+
+// readDescriptions returns them by claim.
+func readDescriptions(ctx context.Context, from *store.Store, cluster types.NamespacedName, claim string) (map[string][]volumetasks.Backup, error) {
 	dir, err := from.Dir(cluster, strings.TrimSuffix(descriptions+"/"+claim, "/"))
 	if err != nil {
 		return nil, err
@@ -42,23 +114,31 @@ func List(ctx context.Context, from *store.Store, cluster types.NamespacedName, 
 	if err != nil || len(files) > maxBackups {
 		return nil, cmp.Or(err, fmt.Errorf("%s has more than %d files; name a claim, or move old ones", dir, maxBackups))
 	}
+	var total atomic.Int64
 	list := make([]volumetasks.Backup, len(files))
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(8)
 	for i, name := range slices.Sorted(maps.Keys(files)) {
 		reads.Go(func() error {
 			text, err := dir.Read(ctx, name)
+			if total.Add(int64(len(text)+64*bytes.Count(text, []byte(",")))) > maxListBytes {
+				return fmt.Errorf("the files in %s are too large for one list; name a claim, or move old ones", dir)
+			}
 			// An editor may have added a byte order mark.
-			if b := &list[i]; len(text) > 4096 || json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), b) != nil ||
-				path.Join(claim, name) != b.Claim+"/"+b.ID+".json" {
+			if b := &list[i]; json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), b) != nil || path.Join(claim, name) != b.Claim+"/"+b.ID+".json" {
 				*b = volumetasks.Backup{}
 			}
 			return ignoreMissing(err)
 		})
 	}
 	err = reads.Wait()
-	slices.SortStableFunc(list, func(a, b volumetasks.Backup) int { return b.Time.Compare(a.Time) })
-	return slices.DeleteFunc(list, func(b volumetasks.Backup) bool { return !isID(b.ID) }), err
+	byClaim := map[string][]volumetasks.Backup{}
+	for _, b := range list {
+		if isID(b.ID) {
+			byClaim[b.Claim] = append(byClaim[b.Claim], b)
+		}
+	}
+	return byClaim, err
 }
 
 func ignoreMissing(err error) error {
@@ -84,15 +164,18 @@ func Find(ctx context.Context, reader client.Reader, cluster types.NamespacedNam
 	if own != nil {
 		policies = []storagev1.VolumePolicy{*own}
 	}
+	// Without the key, a list only lacks the snapshots that were just repaired.
+	password, _ := readPassword(ctx, reader, cluster)
 	for _, policy := range policies {
 		if policy.Spec.Backups == nil {
 			continue
 		}
-		var found []volumetasks.Backup
+		var read catalog
 		place, err := store.OpenFor(ctx, reader, storagev1.VolumePolicyKind, &policy, policy.Spec.Backups.Store)
 		if err == nil {
-			found, err = List(ctx, place, cluster, claim)
+			read, err = readCatalog(ctx, place, cluster, claim, password)
 		}
+		found := read.backups
 		if failure = cmp.Or(failure, err); err == nil && (len(list) == 0 || len(found) > 0 && found[0].Time.After(list[0].Time)) {
 			from, list = place, found
 		}
@@ -112,27 +195,34 @@ func (r *repository) publish(ctx context.Context, backup volumetasks.Backup) err
 	}
 	snapshot, err := r.readSnapshot(ctx, backup.ID)
 	if err == nil {
-		err = r.dir.Put(ctx, "snapshots/"+backup.ID, bytes.NewReader(snapshot), int64(len(snapshot)))
+		err = r.dir.Write(ctx, "snapshots/"+backup.ID, snapshot)
 	}
-	text, encodeErr := json.MarshalIndent(backup, "", " ")
-	if err := cmp.Or(err, encodeErr); err != nil {
+	if err != nil {
 		return err
 	}
-	return r.descriptions.Put(ctx, backup.ID+".json", bytes.NewReader(text), int64(len(text)))
+	return r.describe(ctx, backup)
 }
 
-// expire removes each description first, so that only whole backups are listed.
-func (r *repository) expire(ctx context.Context, verified volumetasks.Backup, retention etcdv1.Retention) (count int, _ error) {
-	list, err := List(ctx, r.store, r.cluster, verified.Claim)
-	for _, id := range volumetasks.Expired(list, verified, retention) {
+func (r *repository) describe(ctx context.Context, backup volumetasks.Backup) error {
+	text, err := json.MarshalIndent(backup, "", " ")
+	if err != nil {
+		return err
+	}
+	return r.descriptions.Write(ctx, backup.ID+".json", text)
+}
+
+// mend makes the descriptions in the store follow the snapshots.
+func (r *repository) mend(ctx context.Context, password string) error {
+	found, err := r.catalog(ctx, password)
+	for _, backup := range found.repaired {
+		err = cmp.Or(err, r.describe(ctx, backup))
+	}
+	for _, backup := range found.gone {
 		if err == nil {
-			err = r.descriptions.Remove(ctx, id+".json")
-		}
-		if count++; err == nil {
-			err = r.dir.Remove(ctx, "snapshots/"+id)
+			err = r.descriptions.Remove(ctx, backup.ID+".json")
 		}
 	}
-	return count, err
+	return err
 }
 
 func (r *repository) removeAll(ctx context.Context, below string) error {

@@ -16,6 +16,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/jobs"
+	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -61,7 +62,7 @@ func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
 		return true
 	}, func(ctx context.Context) func(*volumetasks.Job) {
 		j := &job{Operator: o, Run: run, began: time.Now()}
-		err := j.work(ctx)
+		err := j.adviseOnRoom(j.work(store.Outlast(ctx, j.outage())))
 		return func(state *volumetasks.Job) {
 			if state.Result, state.Took, state.Err = j.result, time.Since(j.began), ""; err != nil {
 				state.Err = records.Short(err.Error())
@@ -116,6 +117,10 @@ func (j *job) work(ctx context.Context) error {
 		return j.confirm(ctx, j.Record.Target.Machine, j.newFolders())
 	case volumetasks.Publish:
 		return j.publish(ctx)
+	case volumetasks.Drill:
+		return j.drill(ctx)
+	case volumetasks.Prune:
+		return j.applyRetention(ctx)
 	case volumetasks.RemoveOld:
 		return j.remove(ctx, j.Record.Source.Machine, j.oldFolders())
 	case volumetasks.RemoveNew:

@@ -3,24 +3,26 @@
 package volumedata
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"math"
 	"slices"
 	"strings"
+	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/utils/ptr"
 
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
-	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
+const defaultVerifyPercent, month = 30, 30 * 24 * time.Hour
+
 func (j *job) publish(ctx context.Context) error {
 	s, policy, err := j.openRepositories(ctx)
 	if err == nil {
-		err = j.check(ctx, s)
+		err = j.check(ctx, s, ptr.Deref(policy.VerifyPercentPerMonth, defaultVerifyPercent))
 	}
 	for i, r := range s.repositories {
 		if err == nil {
@@ -30,57 +32,67 @@ func (j *job) publish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := j.prune(ctx, s, policy.Retention); err != nil {
+	if err := j.afterBackup(ctx, s, policy.Retention); err != nil {
 		j.result.Warning = "old backups were not removed: " + err.Error()
 	}
 	return nil
 }
 
 // check remembers a failure in the store, because the next sample would probably miss the damage.
-func (j *job) check(ctx context.Context, s session) error {
+func (j *job) check(ctx context.Context, s session, percentPerMonth int32) error {
 	const marker, text = "check-failed", "Slipway reads all data until a check succeeds.\n"
 	s.Verb, s.ReadAll = "check", j.Spec.Backup.VerifyAll || slices.ContainsFunc(s.repositories, func(r *repository) bool {
 		_, err := r.dir.Read(ctx, marker)
 		return err == nil
 	})
+	for _, r := range s.repositories {
+		found, err := r.catalog(ctx, "")
+		if err != nil {
+			return err
+		}
+		last := j.Record.Saved // the files of a first backup have just been read back
+		if at := slices.IndexFunc(found.backups, func(b volumetasks.Backup) bool { return b.Time.Before(j.Record.Saved) }); at >= 0 {
+			last = found.backups[at].Time
+		}
+		s.Samples = append(s.Samples, sample(r.packs(ctx).count, percentPerMonth, last, j.Record.Saved))
+	}
 	_, err := j.runOn(ctx, j.Record.Source.Machine, s)
+	damaged := err != nil && strings.Contains(err.Error(), protocol.FailsCheck)
+	if damaged {
+		err = fmt.Errorf("%w; after an interrupted prune, run %s, or else repair it with restic, or choose another folder or prefix", err, j.command("prune"))
+	}
 	for _, r := range s.repositories {
 		if err == nil && s.ReadAll {
 			_ = r.dir.Remove(ctx, marker) // it only costs time
-		} else if err != nil && strings.Contains(err.Error(), protocol.FailsCheck) {
-			err = errors.Join(err, r.dir.Put(ctx, marker, strings.NewReader(text), int64(len(text))))
+		} else if damaged {
+			err = errors.Join(err, r.dir.Write(ctx, marker, []byte(text)))
 		}
 	}
 	return err
 }
 
-// prune leaves all after a backup on request, which users make before they restore an old one.
-func (j *job) prune(ctx context.Context, s session, retention etcdv1.Retention) error {
-	expired, keepsAll := 0, !j.Scheduled || j.restoreIsOpen(ctx)
-	for i, r := range s.repositories {
-		if r.removeLeftovers(ctx); keepsAll {
-			continue
-		}
-		count, err := r.expire(ctx, volumetasks.BackupOf(j.Record, j.Record.Volumes[i]), retention)
-		if expired += count; err != nil {
-			return err
-		}
-		r.mayAdd, r.mayPrune = true, true
-		r.dir.RemovePartial(ctx)
+// sample returns the percentage to read for the time between two backups. restic reads whole packs and at least one, so a frequent schedule
+// would read far more. Here the packs become due at fixed times, and most checks of a small repository read none.
+func sample(packs int, percentPerMonth int32, last, now time.Time) float64 {
+	due := func(at time.Time) float64 {
+		return math.Floor(float64(at.Unix()) / month.Seconds() * float64(percentPerMonth) / 100 * float64(packs))
 	}
-	if expired == 0 {
-		return nil
+	if count := due(now) - due(last); count > 0 {
+		return min((count+0.5)/float64(packs)*100, 100) // restic rounds down
 	}
-	s.Verb = "prune"
-	_, err := j.runOn(ctx, j.Record.Source.Machine, s)
-	return err
+	return 0
 }
 
-// restoreIsOpen reports whether a task may need an old backup of the cluster.
-func (j *job) restoreIsOpen(ctx context.Context) bool {
-	tasks := &storagev1.VolumeTaskList{}
-	return j.Objects.List(ctx, tasks, client.InNamespace(j.Owner.Namespace)) != nil || slices.ContainsFunc(tasks.Items, func(task storagev1.VolumeTask) bool {
-		return task.Spec.Action == storagev1.Restore && cmp.Or(task.Spec.Restore.FromCluster, task.Spec.ClusterName) == j.Spec.ClusterName &&
-			!volumetasks.RecordOf(&task).Step.Ended()
-	})
+type packs struct {
+	count int
+	bytes int64
+}
+
+// packs counts none if the store fails, which the next call of restic reports.
+func (r *repository) packs(ctx context.Context) (all packs) {
+	sizes, _ := r.dir.Sizes(ctx, "data/")
+	for _, size := range sizes {
+		all.count, all.bytes = all.count+1, all.bytes+size
+	}
+	return all
 }

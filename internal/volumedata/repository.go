@@ -18,11 +18,15 @@ import (
 	"path"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 const (
@@ -46,19 +50,54 @@ type repository struct {
 	store             *store.Store
 	cluster           types.NamespacedName
 	dir, descriptions store.Dir
+	claim             string
 	mayAdd, mayPrune  bool
+	// held is nil unless a prune has no room.
+	held *heldIndex
 }
 
 func openRepository(in *store.Store, cluster types.NamespacedName, claim string) (*repository, error) {
 	dir, err := in.Dir(cluster, repositories+"/"+claim)
 	described, otherErr := in.Dir(cluster, descriptions+"/"+claim)
-	return &repository{store: in, cluster: cluster, dir: dir, descriptions: described}, cmp.Or(err, otherErr)
+	return &repository{store: in, cluster: cluster, claim: claim, dir: dir, descriptions: described}, cmp.Or(err, otherErr)
 }
 
-// handler ends the job at a failure of the store, which restic would retry for a quarter of an hour.
+// outage is how long a job bears the passing failures of its store. It is short while Pods are stopped, and before anything is at stake.
+func (j *job) outage() time.Duration {
+	switch backup := j.Spec.Action == storagev1.Backup; {
+	case backup && j.Verb == volumetasks.Prepare:
+		return 10 * time.Second
+	case j.Verb == volumetasks.Prepare, backup && j.Verb == volumetasks.LastPass && j.Record.Consistency == storagev1.ConsistencyStop:
+		return time.Minute
+	}
+	return 10 * time.Minute
+}
+
+func (j *job) adviseOnRoom(err error) error {
+	if !errors.Is(err, store.ErrFull) || j.Spec.Action != storagev1.Backup {
+		return err
+	}
+	return fmt.Errorf("%w. To keep fewer backups, lower the retention of the VolumePolicy, and run: %s", err,
+		shell.Command("slipway volume prune --cluster %s -n %s", j.Spec.ClusterName, j.Owner.Namespace))
+}
+
+// handler ends the job at a lasting failure of the store, which restic would retry for a quarter of an hour. The store itself repeats all
+// calls after passing ones, except for uploads, whose content only restic has.
 func (r repository) handler(abort func(error)) http.Handler {
+	var mu sync.Mutex
+	var uploads store.Outage
 	return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
-		switch err := r.serve(w, request); {
+		err := r.serve(w, request)
+		if request.Method == http.MethodPost && !strings.HasPrefix(request.URL.Path, "locks/") {
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil {
+				uploads = store.Outage{}
+			} else if err = uploads.Check(request.Context(), err); err == nil {
+				http.Error(w, "try again", http.StatusServiceUnavailable)
+			}
+		}
+		switch {
 		case err == nil || request.Context().Err() != nil:
 		case errors.Is(err, fs.ErrNotExist):
 			http.NotFound(w, request)
@@ -94,6 +133,9 @@ func (r *repository) serve(w http.ResponseWriter, request *http.Request) error {
 		return r.get(ctx, w, name, request.Header.Get("Range"))
 	case method == http.MethodPost && r.mayAdd && request.ContentLength > 0 && request.ContentLength <= maxFile:
 		return r.add(request, strings.Replace(name, "snapshots/", drafts, 1), id)
+	case method == http.MethodDelete && r.held != nil && kind == "index":
+		r.held.remove(name)
+		return nil
 	case method == http.MethodDelete && r.mayPrune && (kind == "data" || kind == "index"):
 		return r.dir.Remove(ctx, name)
 	}
@@ -155,13 +197,21 @@ func (r *repository) get(ctx context.Context, w http.ResponseWriter, name, wante
 
 // add changes no existing file: the configuration is written once, and each other name must be the hash of its content.
 func (r *repository) add(request *http.Request, name, id string) error {
-	if id != "" {
-		return r.dir.Put(request.Context(), name, &checkedReader{request.Body, sha256.New(), id, request.ContentLength}, request.ContentLength)
+	ctx, checked := request.Context(), &checkedReader{request.Body, sha256.New(), id, request.ContentLength}
+	if r.held != nil && strings.HasPrefix(name, "index/") {
+		return r.held.add(name, checked, request.ContentLength)
+	} else if id != "" {
+		return r.dir.Put(ctx, name, checked, request.ContentLength)
 	}
-	if _, err := r.dir.Read(request.Context(), name); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := r.dir.Read(ctx, name); !errors.Is(err, fs.ErrNotExist) {
 		return cmp.Or(err, errRefused)
 	}
-	return r.dir.Put(request.Context(), name, request.Body, request.ContentLength)
+	// A second try of restic would be refused if only the answer to the first was lost.
+	config, err := io.ReadAll(io.LimitReader(request.Body, 64<<10))
+	if err != nil {
+		return err
+	}
+	return r.dir.Write(ctx, name, config)
 }
 
 // checkedReader withholds the last bytes of a wrong content, so that a store does not complete the file.

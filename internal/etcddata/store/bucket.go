@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -175,20 +176,26 @@ func explainS3Error(err error) error {
 	case errors.As(err, &certificate):
 		return fmt.Errorf("its certificate is not valid for this name or not trusted; check the endpoint, or add the authority as %s", AuthorityEntry)
 	case errors.As(err, &network):
-		return fmt.Errorf("it is unreachable (%w); check the endpoint and the network", network.Err)
+		return marked{fmt.Errorf("it is unreachable (%w); check the endpoint and the network", network.Err), ErrPassing}
 	case !errors.As(err, &answer):
-		return errors.New("its answer is incomplete or not one of S3; check the server, and the endpoint with its http or https")
+		return marked{errors.New("its answer is incomplete or not one of S3; check the server, and the endpoint with its http or https"), ErrPassing}
 	case answer.Code == "NoSuchKey":
 		return fs.ErrNotExist
 	}
-	advice := "check the server, the endpoint and the region"
-	switch {
-	case answer.Code == "NoSuchBucket":
-		advice = "create the bucket"
-	case answer.StatusCode == http.StatusInsufficientStorage, strings.Contains(answer.Code, "Quota"):
-		advice = "it is full: make room for one snapshot more than the retention keeps"
-	case answer.StatusCode == http.StatusForbidden:
-		advice = "check the credentials, the clock, and the rights to list, get, put and delete objects"
+	refusal := func(advice string) error {
+		return fmt.Errorf("the server answers %s; %s", strings.TrimSpace(fmt.Sprint(answer.StatusCode, " ", s3Code.FindString(answer.Code))), advice)
 	}
-	return fmt.Errorf("the server answers %s; %s", strings.TrimSpace(fmt.Sprint(answer.StatusCode, " ", s3Code.FindString(answer.Code))), advice)
+	switch status, other := answer.StatusCode, refusal("check the server, the endpoint and the region"); {
+	case answer.Code == "NoSuchBucket":
+		return refusal("create the bucket")
+	case status == http.StatusInsufficientStorage, strings.Contains(answer.Code, "Quota"):
+		return marked{refusal("it is full: make room for one snapshot more than the retention keeps"), ErrFull}
+	case status == http.StatusForbidden:
+		return refusal("check the credentials, the clock, and the rights to list, get, put and delete objects")
+	case status >= http.StatusInternalServerError && status != http.StatusNotImplemented, status == http.StatusRequestTimeout, status == http.StatusTooManyRequests,
+		slices.Contains([]string{"RequestTimeout", "IncompleteBody", "InternalError", "SlowDown"}, answer.Code):
+		return marked{other, ErrPassing}
+	default:
+		return other
+	}
 }

@@ -20,6 +20,7 @@ import (
 const maxDirBytes = 64 << 20
 
 // Dir is a folder below that of one cluster, for the backups of its volumes. Callers must check the names of files.
+// With a context of Outlast, all calls but Put repeat themselves after passing failures.
 type Dir struct {
 	store *Store
 	path  string
@@ -37,7 +38,15 @@ func (s *Store) Dir(cluster types.NamespacedName, path string) (Dir, error) {
 func (d Dir) String() string { return d.store.String() + "/" + strings.TrimSuffix(d.path, "/") }
 
 // Sizes lists the files below a subfolder, which is empty or ends with a slash. Their paths begin with it.
-func (d Dir) Sizes(ctx context.Context, below string) (map[string]int64, error) {
+func (d Dir) Sizes(ctx context.Context, below string) (sizes map[string]int64, err error) {
+	err = repeat(ctx, func() (_ bool, err error) {
+		sizes, err = d.sizes(ctx, below)
+		return false, err
+	})
+	return sizes, err
+}
+
+func (d Dir) sizes(ctx context.Context, below string) (map[string]int64, error) {
 	sizes, used := map[string]int64{}, 0
 	err := d.store.call(ctx, func(ctx context.Context, progress func()) error {
 		return d.store.files.walk(ctx, d.path+below, func(path string, size int64) error {
@@ -58,7 +67,17 @@ func (d Dir) Sizes(ctx context.Context, below string) (map[string]int64, error) 
 }
 
 // Get writes a part of a file; with the length 0, up to its end. The error wraps fs.ErrNotExist for a missing one.
-func (d Dir) Get(ctx context.Context, name string, offset, length int64, to io.Writer) (int64, error) {
+// A broken download continues where it has stopped.
+func (d Dir) Get(ctx context.Context, name string, offset, length int64, to io.Writer) (sent int64, err error) {
+	err = repeat(ctx, func() (bool, error) {
+		count, err := d.get(ctx, name, offset+sent, max(length-sent, 0), to)
+		sent += count
+		return count > 0, err
+	})
+	return sent, err
+}
+
+func (d Dir) get(ctx context.Context, name string, offset, length int64, to io.Writer) (int64, error) {
 	from := newStream(ctx, d.store.String(), d.store.patience, func(ctx context.Context, to io.Writer) error {
 		return d.store.files.getPart(ctx, d.path+name, offset, length, to)
 	})
@@ -66,11 +85,20 @@ func (d Dir) Get(ctx context.Context, name string, offset, length int64, to io.W
 	return io.Copy(to, io.LimitReader(from, cmp.Or(length, maxSize)))
 }
 
-// Read returns up to 64 KiB of a file.
-func (d Dir) Read(ctx context.Context, name string) ([]byte, error) {
-	from := d.store.open(ctx, d.path+name)
-	defer from.Close()
-	return io.ReadAll(io.LimitReader(from, 64<<10))
+// Read returns up to 256 KiB of a file.
+func (d Dir) Read(ctx context.Context, name string) (content []byte, err error) {
+	err = repeat(ctx, func() (_ bool, err error) {
+		from := d.store.open(ctx, d.path+name)
+		defer from.Close()
+		content, err = io.ReadAll(io.LimitReader(from, 256<<10))
+		return false, err
+	})
+	return content, err
+}
+
+// Write is Put for a content in memory.
+func (d Dir) Write(ctx context.Context, name string, content []byte) error {
+	return repeat(ctx, func() (bool, error) { return false, d.Put(ctx, name, bytes.NewReader(content), int64(len(content))) })
 }
 
 // Put creates a whole file or none, and reads it back.
@@ -92,7 +120,9 @@ func (d Dir) Put(ctx context.Context, name string, from io.Reader, size int64) e
 
 // Remove succeeds for a missing file.
 func (d Dir) Remove(ctx context.Context, name string) error {
-	return d.store.call(ctx, func(ctx context.Context, _ func()) error { return d.store.files.remove(ctx, d.path+name) })
+	return repeat(ctx, func() (bool, error) {
+		return false, d.store.call(ctx, func(ctx context.Context, _ func()) error { return d.store.files.remove(ctx, d.path+name) })
+	})
 }
 
 // RemovePartial frees the space of interrupted calls of Put, if the store allows that.

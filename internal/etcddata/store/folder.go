@@ -61,7 +61,9 @@ func (f folder) in(work func(*os.Root) error) error {
 func explainFolderError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return errors.New("it is full; make room for one snapshot more than the retention keeps")
+		return marked{errors.New("it is full; make room for one snapshot more than the retention keeps"), ErrFull}
+	case errors.Is(err, syscall.EIO), errors.Is(err, syscall.ESTALE), errors.Is(err, syscall.ETIMEDOUT): // as from a network file system
+		return marked{err, ErrPassing}
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return fmt.Errorf("%w; give user %d access to it", err, os.Geteuid())
 	}

@@ -12,7 +12,7 @@ import (
 const defaultPatience = time.Minute
 
 func stalled(source string, patience time.Duration) error {
-	return fmt.Errorf("%s made no progress for %s; check its load and the connection to it", source, patience)
+	return marked{fmt.Errorf("%s made no progress for %s; check its load and the connection to it", source, patience), ErrPassing}
 }
 
 // call gives up on work that stops reporting progress. It does not wait for the work's end, because no context interrupts a call to

@@ -29,9 +29,12 @@ const (
 // FailsCheck is a part of the Problem of a damaged repository.
 const FailsCheck = "the repository fails its check"
 
+// FailsDrill is a part of the Problem of a backup that differs from its volume.
+const FailsDrill = "the backup lacks the content of a file that has not changed since"
+
 // VolumeJob is the work of one command.
 type VolumeJob struct {
-	// Verb is measure, confirm, find, send, receive, remove, backup, check, prune or restore.
+	// Verb is measure, confirm, find, send, receive, remove, backup, check, prune, drill or restore.
 	Verb    string
 	Folders []string
 	// Last completes a copy. Stopped requires that no Pod has a folder mounted.
@@ -47,6 +50,13 @@ type VolumeJob struct {
 	Container     string
 	Before, After []string
 	ReadAll       bool
+
+	// Samples has the percentage of each repository that a check reads.
+	Samples []float64
+	// NoRoom limits a prune to the packs that are all unused.
+	NoRoom bool
+	// Age is that of the Snapshot of a drill. A time would depend on the clocks of two machines.
+	Age time.Duration
 }
 
 // Freeze has the limits of a backup that pauses Pods.
@@ -79,4 +89,10 @@ type VolumeReport struct {
 	Missing        []bool
 	Snapshots      []string
 	Free, Capacity int64
+
+	// Drill has the counts of treecopy.Comparison, and the time of the restore.
+	Drill struct {
+		Files, Equal, New int64
+		Took              time.Duration
+	}
 }

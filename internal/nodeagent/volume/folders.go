@@ -21,6 +21,7 @@ import (
 
 func (s *session) measure(context.Context) error {
 	s.sweep()
+	s.removeDrills()
 	for _, folder := range s.Folders {
 		size, err := treecopy.Size(folder)
 		if err != nil {

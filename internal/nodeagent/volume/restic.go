@@ -168,7 +168,7 @@ func explain(verb string, err error, problem string) error {
 	case strings.Contains(problem, syscall.ENOSPC.Error()):
 		return syscall.ENOSPC
 	case verb == "check":
-		return fmt.Errorf("%s: %.300q; repair it with restic, or choose another folder or prefix", protocol.FailsCheck, cmp.Or(problem, err.Error()))
+		return fmt.Errorf("%s: %.300q", protocol.FailsCheck, cmp.Or(problem, err.Error()))
 	}
 	return fmt.Errorf("restic %s has failed: %.300q", verb, cmp.Or(problem, err.Error()))
 }

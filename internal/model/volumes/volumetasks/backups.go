@@ -31,6 +31,8 @@ type Backup struct {
 	Capacity     corev1.ResourceList                 `json:"capacity"`
 	AccessModes  []corev1.PersistentVolumeAccessMode `json:"accessModes"`
 	Metadata
+	// Repaired is true if restic has rewritten the snapshot, which may then lack files.
+	Repaired bool `json:"repaired,omitempty"`
 	// With names the claims that were saved together with this one. FillWith derives it from a list.
 	With []string `json:"with,omitempty"`
 }
