@@ -40,6 +40,8 @@ type progress struct {
 	stop         chan struct{}
 	// finished are the phases that have been printed as finished.
 	finished map[string]bool
+	// warning is the last one that was printed.
+	warning string
 }
 
 func newProgress(out io.Writer, now func() time.Time) *progress {
@@ -133,6 +135,19 @@ func (p *progress) setCause(cause string) {
 	}
 }
 
+// warnOnce prints a warning that the caller repeats.
+func (p *progress) warnOnce(warning string) {
+	p.mu.Lock()
+	due := warning != "" && warning != p.warning
+	if due {
+		p.warning = warning
+	}
+	p.mu.Unlock()
+	if due {
+		p.println("Warning: %s", phrase.OneLine(warning))
+	}
+}
+
 // amountInterval is the time between two lines with an amount where there is no terminal.
 const amountInterval = 30 * time.Second
 
@@ -149,7 +164,7 @@ func (p *progress) setAmount(amount string) {
 		p.draw()
 		return
 	}
-	if now := p.now(); now.Sub(p.amountLogged) >= amountInterval {
+	if now := p.now(); amount != "" && now.Sub(p.amountLogged) >= amountInterval {
 		p.amountLogged = now
 		p.printLine("  %s: %s (%s)", p.phase, amount, phrase.Duration(now.Sub(p.started)))
 	}

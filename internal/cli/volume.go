@@ -23,7 +23,7 @@ func (t *tool) volumeCommand() *cobra.Command {
 	return commandGroup("volume", "List, move, back up and restore the volumes on the disks of machines",
 		"  slipway volume list demo\n  slipway volume move default/data-db-0 --cluster demo",
 		t.volumeListCommand(), t.volumeMoveCommand(), t.volumeBackupCommand(), t.volumeBackupsCommand(), t.volumeRestoreCommand(), t.volumeCancelCommand(),
-		t.volumeDiscardCommand())
+		t.volumeDrillCommand(), t.volumePruneCommand(), t.volumeDiscardCommand())
 }
 
 func (t *tool) volumeListCommand() *cobra.Command {
@@ -77,6 +77,8 @@ func (t *tool) printVolumes(entries []localvolumes.Entry) error {
 			entry.Claim += " (deleted)"
 		} else if entry.Copy {
 			entry.Claim += " (copy)"
+		} else if entry.Missing {
+			entry.Claim += " (folder missing)"
 		}
 		age := "-"
 		if !entry.Saved.IsZero() {

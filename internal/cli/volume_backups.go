@@ -3,8 +3,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -28,44 +31,48 @@ It also saves all volumes of the clusters in its namespace on a schedule. If the
     metadata: {name: volumes}
     spec:
       backups:
-        schedule: {every: 1d}
+        schedule: {every: 1d, at: "03:30"}
         retention: {newest: 6, daily: 7}
         store: {folder: /mnt/safe/snapshots}
         claims:
-        - {match: default/data-db-*, consistency: Stop}
+        - {match: default/data-db-*, consistency: Freeze}
 
 The folder is on the machine of the controllers, and needs an empty file .slipway-snapshots. For a bucket, write
 store: {s3: {endpoint: URL, bucket: NAME, credentialsSecret: {name: SECRET}}}, where the Secret has the entries
 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 
-A copy of a running database is not consistent. Stop ends its Pods for the last pass. Instead, a rule can run programs
-in the Pod, with consistency: Commands, commands: {before: [PROGRAM, ARGUMENT], after: [PROGRAM]}.
+A copy of a running database is not consistent. Freeze pauses its containers for the last pass, and saves all their claims
+as after a crash. Stop ends its Pods instead. A rule can also run programs in the Pod, with consistency: Commands,
+commands: {before: [PROGRAM, ARGUMENT], after: [PROGRAM]}.
 
 The controllers put the key into the Secret CLUSTER-volume-key. No backup opens without it, so run slipway backup next.`,
 		Example: "  slipway volume backup default/data-db-0 --cluster demo\n  slipway volume backups demo",
 	}, spec)
+	command.Flags().BoolVar(&spec.Backup.Freeze, "freeze", false, "pause the containers for the last pass, also if the policy does not")
 	command.Flags().BoolVar(&spec.Backup.Stop, "stop", false, "stop the Pods for the last pass, also if the policy does not")
 	command.Flags().BoolVar(&spec.Backup.VerifyAll, "verify-all", false, "read all data of the claim's earlier backups too, instead of a sample")
+	command.MarkFlagsMutuallyExclusive("freeze", "stop")
 	return command
 }
 
-func (t *tool) volumeRestoreCommand() *cobra.Command {
-	spec := &storagev1.VolumeTaskSpec{Action: storagev1.Restore}
-	command := t.taskCommand(&cobra.Command{
-		Use: "restore CLAIM", Short: "Restore a backup into its claim, a new claim or another cluster",
-		Long: `Restore a backup into a claim, NAMESPACE/NAME, which is created if it does not exist. A claim that has a volume needs
---overwrite: its Pods then stop when the backup is unpacked and verified, and its old data is removed when they are ready
-again. If its machine is dead, another one gets the volume.`,
-		Example: `  slipway volume restore default/data-db-0 --cluster demo --from 5e0c7a31 --overwrite
-  slipway volume restore default/yesterday --cluster demo --from-claim default/data-db-0
-  slipway volume restore default/data-db-0 --cluster staging --from-cluster demo`,
-	}, spec)
-	f := command.Flags()
-	f.StringVar(&spec.Restore.ID, "from", "", "ID of the backup, from slipway volume backups (default: the newest)")
-	f.StringVar(&spec.Restore.FromClaim, "from-claim", "", "claim of the backup (default: the same)")
-	f.StringVar(&spec.Restore.FromCluster, "from-cluster", "", "cluster of the backup in this namespace, which may be deleted (default: the same)")
-	f.BoolVar(&spec.Restore.Overwrite, "overwrite", false, "give up the data that the claim has now")
-	return command
+func (t *tool) volumeDrillCommand() *cobra.Command {
+	return t.taskCommand(&cobra.Command{
+		Use: "drill [CLAIM]", Short: "Prove that the newest backups of volumes can be restored", Args: optionalClaim,
+		Long: `Restore the newest backup of a claim beside its volume, compare the two, and remove the copy. Each file that has not
+changed since the backup must be equal. The application keeps running, and its machine needs room for the copy.
+Without a claim, all volumes of the cluster with a backup take turns.`,
+		Example: "  slipway volume drill --cluster demo\n  slipway volume drill default/data-db-0 --cluster demo",
+	}, &storagev1.VolumeTaskSpec{Action: storagev1.Drill})
+}
+
+func (t *tool) volumePruneCommand() *cobra.Command {
+	return t.taskCommand(&cobra.Command{
+		Use: "prune [CLAIM]", Short: "Apply the retention of backups now, and free their space", Args: optionalClaim,
+		Long: `Remove the backups of a claim that the retention of its VolumePolicy does not keep, and the data that no backup uses.
+The newest backup always stays. It needs no new backup, and works in a full store. Without a claim, it prunes the backups
+of all volumes of the cluster.`,
+		Example: "  slipway volume prune --cluster demo",
+	}, &storagev1.VolumeTaskSpec{Action: storagev1.Prune})
 }
 
 func (t *tool) volumeBackupsCommand() *cobra.Command {
@@ -86,16 +93,31 @@ func (t *tool) volumeBackupsCommand() *cobra.Command {
 				fmt.Fprintf(t.err, "The store has no backups of volumes of a cluster %q in this namespace.\n", arguments[0])
 				return nil
 			}
-			rows := [][]string{{"CLAIM", "ID", "AGE", "SIZE", "CONSISTENCY", "VOLUME"}}
-			for _, b := range list {
-				rows = append(rows, []string{b.Claim, b.ID[:8], duration.HumanDuration(t.now().Sub(b.Time)), volumes.Size(b.Bytes), string(b.Consistency), b.Volume})
-			}
-			return writeTable(t.out, rows)
+			return t.printVolumeBackups(list)
 		},
 	}
 	flags.addFlags(command)
 	output.addFlag(command)
 	return command
+}
+
+func (t *tool) printVolumeBackups(list []volumetasks.Backup) error {
+	rows := [][]string{{"CLAIM", "ID", "AGE", "SIZE", "CONSISTENCY", "VOLUME"}}
+	if slices.ContainsFunc(list, func(b volumetasks.Backup) bool { return len(b.With) > 0 }) {
+		rows[0] = append(rows[0], "SAVED WITH")
+	}
+	for _, b := range list {
+		age, with := duration.HumanDuration(t.now().Sub(b.Time)), cmp.Or(strings.Join(b.With, ","), "-")
+		rows = append(rows, []string{b.Claim, b.ID[:8], age, volumes.Size(b.Bytes), consistencyOf(b), b.Volume, with}[:len(rows[0])])
+	}
+	return writeTable(t.out, rows)
+}
+
+func consistencyOf(b volumetasks.Backup) string {
+	if b.Repaired {
+		return string(b.Consistency) + " (repaired)"
+	}
+	return string(b.Consistency)
 }
 
 func (t *tool) readVolumeBackups(ctx context.Context, flags snapshotStoreFlags, name string) ([]volumetasks.Backup, error) {

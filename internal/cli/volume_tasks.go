@@ -10,71 +10,109 @@ import (
 	"github.com/spf13/cobra"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// claimCommand completes a command whose argument is a claim. run returns the lines of the result.
-func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context, tasks localvolumes.Tasks, claim string) ([]string, error)) *cobra.Command {
-	var target targetFlags
-	var name string
-	target.addFlags(command)
-	command.Flags().StringVar(&name, "cluster", "", "name of the cluster (default: the only one in the namespace)")
-	command.Args, command.ValidArgsFunction = oneName("claim"), cobra.NoFileCompletions
-	command.RunE = func(command *cobra.Command, arguments []string) error {
-		claim, err := localvolumes.ParseClaim(arguments[0])
-		if err != nil {
-			return err
-		}
-		tasks, err := t.openVolumeTasks(command.Context(), target, name)
-		if err != nil {
-			return err
-		}
-		p := newProgress(t.err, t.now)
-		tasks.Report = p.showTask
-		lines, err := run(command.Context(), tasks, claim)
-		if err != nil {
-			p.failTask()
-			return err
-		}
-		p.done("")
-		for _, line := range lines {
-			fmt.Fprintln(t.out, phrase.OneLine(line))
-		}
+const toMachineHelp = "Machine or Node that gets the data (default: one with room on which the Pods may run)"
+
+// claimFlags name the cluster of a claim.
+type claimFlags struct {
+	target  targetFlags
+	cluster string
+}
+
+func (f *claimFlags) addFlags(command *cobra.Command) {
+	f.target.addFlags(command)
+	command.Flags().StringVar(&f.cluster, "cluster", "", "name of the cluster (default: the only one in the namespace)")
+	command.ValidArgsFunction = cobra.NoFileCompletions
+}
+
+func optionalClaim(command *cobra.Command, arguments []string) error {
+	if len(arguments) == 0 {
 		return nil
+	}
+	return oneName("claim")(command, arguments)
+}
+
+// claimCommand completes a command whose argument is a claim. That is empty if the command's Args allow it.
+func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context, tasks localvolumes.Tasks, claim string) error) *cobra.Command {
+	var flags claimFlags
+	if flags.addFlags(command); command.Args == nil {
+		command.Args = oneName("claim")
+	}
+	command.RunE = func(command *cobra.Command, arguments []string) (err error) {
+		var claim string
+		if len(arguments) > 0 {
+			if claim, err = localvolumes.ParseClaim(arguments[0]); err != nil {
+				return err
+			}
+		}
+		_, tasks, err := t.openVolumeTasks(command.Context(), flags)
+		if err != nil {
+			return err
+		}
+		return run(command.Context(), tasks, claim)
 	}
 	return command
 }
 
-func (t *tool) openVolumeTasks(ctx context.Context, target targetFlags, name string) (none localvolumes.Tasks, _ error) {
-	if name == "" {
-		m, err := t.connect(ctx, target)
+func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *managementCluster, none localvolumes.Tasks, _ error) {
+	if flags.cluster == "" {
+		m, err := t.connect(ctx, flags.target)
 		if err == nil {
-			name, err = localvolumes.OnlyCluster(ctx, m.client, m.namespace)
+			flags.cluster, err = localvolumes.OnlyCluster(ctx, m.client, m.namespace)
 		}
 		if err != nil {
-			return none, err
+			return nil, none, err
 		}
 	}
-	m, cluster, err := t.findCluster(ctx, target, name, destructiveUse)
+	m, cluster, err := t.findCluster(ctx, flags.target, flags.cluster, destructiveUse)
 	if err != nil {
-		return none, err
+		return nil, none, err
 	}
-	return localvolumes.Tasks{Client: m.client, Cluster: cluster}, nil
+	return m, localvolumes.Tasks{Client: m.client, Cluster: cluster}, nil
+}
+
+// followTasks shows the progress of work, and then the sentences that it has given to done, also after a failure.
+func (t *tool) followTasks(tasks localvolumes.Tasks, work func(tasks localvolumes.Tasks, done func(sentence string)) error) error {
+	var lines []string
+	p := newProgress(t.err, t.now)
+	tasks.Report = p.showTask
+	err := work(tasks, func(sentence string) { lines = append(lines, strings.TrimSuffix(phrase.OneLine(sentence), ".")+".") })
+	if err != nil {
+		p.failTask()
+	}
+	p.done("")
+	for _, line := range lines {
+		fmt.Fprintln(t.out, line)
+	}
+	return err
+}
+
+func (t *tool) followTask(ctx context.Context, tasks localvolumes.Tasks, spec storagev1.VolumeTaskSpec) error {
+	return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error {
+		summary, err := tasks.Run(ctx, spec)
+		if err == nil {
+			done(summary)
+		}
+		return err
+	})
 }
 
 func (p *progress) showTask(status storagev1.VolumeTaskStatus) {
 	if status.Step == string(volumetasks.Reverting) {
 		p.failUnless(status.Step)
 	}
+	p.warnOnce(status.Warning)
 	p.start(status.Step)
-	detail, amount, _ := strings.Cut(phrase.OneLine(status.Message), ": ")
-	if !strings.HasSuffix(amount, "iB") {
-		detail, amount = phrase.OneLine(status.Message), ""
-	}
-	if p.setDetail(detail); amount != "" {
-		p.setAmount(amount)
+	if status.BytesDone > 0 { // the message would change with each amount
+		p.setAmount(volumes.Size(status.BytesDone) + " of " + volumes.Size(max(status.Bytes, status.BytesDone)))
+	} else {
+		p.setAmount("")
+		p.setDetail(phrase.OneLine(status.Message))
 	}
 }
 
@@ -86,20 +124,17 @@ func (p *progress) failTask() {
 
 // taskCommand completes a command whose flags fill the spec of a task.
 func (t *tool) taskCommand(command *cobra.Command, spec *storagev1.VolumeTaskSpec) *cobra.Command {
-	if spec.Action != storagev1.Backup {
-		command.Flags().StringVar(&spec.ToMachine, "to", "", "Machine or Node that gets the data (default: one with room on which the Pods may run)")
+	if spec.Action == storagev1.Move {
+		command.Flags().StringVar(&spec.ToMachine, "to", "", toMachineHelp)
 	}
-	if spec.Action != storagev1.Restore {
+	if spec.Action == storagev1.Move || spec.Action == storagev1.Backup {
 		command.Flags().BoolVar(&spec.AllowOutage, "allow-outage", false, "also stop Pods whose PodDisruptionBudget can never allow it")
 	}
-	return t.claimCommand(command, func(ctx context.Context, tasks localvolumes.Tasks, claim string) (_ []string, err error) {
-		if spec.Claim = claim; spec.Restore.FromClaim != "" {
-			if spec.Restore.FromClaim, err = localvolumes.ParseClaim(spec.Restore.FromClaim); err != nil {
-				return nil, err
-			}
+	return t.claimCommand(command, func(ctx context.Context, tasks localvolumes.Tasks, claim string) error {
+		if spec.Claim = claim; claim != "" {
+			return t.followTask(ctx, tasks, *spec)
 		}
-		summary, err := tasks.Run(ctx, *spec)
-		return []string{summary + "."}, err
+		return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error { return tasks.RunOnAll(ctx, spec.Action, done) })
 	})
 }
 
@@ -129,8 +164,14 @@ func (t *tool) volumeCancelCommand() *cobra.Command {
 		Long: `End the tasks of a claim. Its Pods return to the old data, unless they may have used the new copy already. In that
 case the claim keeps the new copy, and the old one stays as a retained volume. A VolumePolicy starts its tasks again.`,
 		Example: "  slipway volume cancel default/data-db-0 --cluster demo",
-	}, func(ctx context.Context, tasks localvolumes.Tasks, claim string) ([]string, error) {
-		return tasks.Cancel(ctx, claim, revert)
+	}, func(ctx context.Context, tasks localvolumes.Tasks, claim string) error {
+		return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error {
+			results, err := tasks.Cancel(ctx, claim, revert)
+			for i := 0; err == nil && i < len(results); i++ {
+				done(results[i])
+			}
+			return err
+		})
 	})
 	command.Flags().BoolVar(&revert, "revert", false, "return to the old data in any case, and lose the writes to the new copy")
 	return command

@@ -28,6 +28,8 @@ type Entry struct {
 	State string `json:"state"`
 	// Saved is the time of the last backup.
 	Saved time.Time `json:"saved,omitzero"`
+	// Missing is true if the machine lacks the folder.
+	Missing bool `json:"missing,omitempty"`
 }
 
 // List returns the volumes in the records of Machines.
@@ -38,7 +40,7 @@ func List(list ...clusterv1.Machine) []Entry {
 		for _, volume := range volumes.RecordOf(&list[i]).Volumes {
 			entry := Entry{Volume: volume, Machine: list[i].Name, State: "Guarded"}
 			if volume.InUse() {
-				entry.Saved = notes.Claims[volume.Claim].Saved
+				entry.Saved, entry.Missing = notes.Claims[volume.Claim].Saved, notes.Claims[volume.Claim].Missing
 			}
 			if volume.Foreign {
 				entry.State = "Unguarded"

@@ -32,6 +32,9 @@ import (
 // controllerTimeout is how long a task may stay without any report.
 const controllerTimeout = 30 * time.Second
 
+// listOutage is short, because a wrong endpoint looks like a passing failure.
+const listOutage = 10 * time.Second
+
 // ParseClaim returns NAMESPACE/NAME. A name alone is in the namespace default.
 func ParseClaim(text string) (string, error) {
 	namespace, name, qualified := strings.Cut(text, "/")
@@ -132,7 +135,7 @@ func (t Tasks) result(ctx context.Context, task *storagev1.VolumeTask) (string, 
 		if c := meta.FindStatusCondition(task.Status.GetConditions(), storagev1.SucceededCondition); c != nil && c.Reason == storagev1.ClaimHasDataReason {
 			return "", hasDataError{problem}
 		}
-	case record.Step == volumetasks.Failed && !record.Switched:
+	case record.Step == volumetasks.Failed && !record.Switched && task.Spec.Action != storagev1.Prune:
 		return "", fmt.Errorf("%w. The data of the claim is unchanged", problem)
 	}
 	return "", problem
@@ -202,9 +205,12 @@ func (t Tasks) Vacate(ctx context.Context, machine *clusterv1.Machine, allowOuta
 
 // Backups lists the backups of a cluster in a store, or else in that of its policy. reader is needed only without a store.
 func Backups(ctx context.Context, reader client.Reader, from *store.Store, cluster types.NamespacedName) (list []volumetasks.Backup, err error) {
+	ctx = store.Outlast(ctx, listOutage)
 	if from != nil {
-		return volumedata.List(ctx, from, cluster, "")
+		list, err = volumedata.List(ctx, from, cluster, "")
+	} else {
+		_, list, err = volumedata.Find(ctx, reader, cluster, "")
 	}
-	_, list, err = volumedata.Find(ctx, reader, cluster, "")
+	volumetasks.FillWith(list)
 	return list, err
 }
