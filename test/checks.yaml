@@ -134,7 +134,7 @@ shards:
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
-- {name: volumes, prepare: make images from-images, e2e: [TestVolumeRollouts]}
+- {name: volumes, prepare: make images from-images, e2e: [TestVolumeRollouts, TestVolumeRestores]}
 - {name: volume-faults, prepare: make images && hack/prerequisites s3, e2e: [TestVolumeFaults]}
 - {name: volume-speed, prepare: make images, e2e: [TestVolumeSpeed]}
 - name: soak

@@ -90,6 +90,7 @@ func (w *workloadCluster) testVolumes(t *testing.T) {
 	w.volume(t, "backup", "notes")
 	m.expectRefusal(m.slipway("volume", "restore", "notes"), "has data", "--overwrite")
 	w.volume(t, "restore", "copy", "--from-claim", "notes")
+	expectParts(t, w.volume(t, "drill"), "default/notes has passed", "1 changed", "Skipped default/index")
 	m.expectOutput("volume backups "+w.key.Name, "default/notes", "Commands")
 	for claim, want := range map[string]string{"notes": "stop before after", "index": "stop", "copy": "stop before"} {
 		node, folder := w.placeOf(t, claim)
@@ -97,6 +98,13 @@ func (w *workloadCluster) testVolumes(t *testing.T) {
 			t.Errorf("%s on %s has %q (%v); want %q, and not on %s", claim, node, got, err, want, source)
 		}
 	}
+	w.expectFolders(t, 3)
+
+	m.applyVolumePolicy(`backups: {store: {folder: "` + folder + `"}, claims: [{match: default/copy, skip: true}, {match: "*/*", consistency: Freeze}]}`)
+	w.volume(t, "backup", "notes")
+	m.applyVolumePolicy(`backups: {store: {folder: "` + folder + `"}, claims: [{match: "*/*", skip: true}]}`)
+	w.mustKubectl(t, "", "delete", "pod/notes", "pvc/notes", "pvc/index", "--timeout=2m")
+	expectParts(t, w.volume(t, "restore", "notes"), "default/index", "default/notes") // they were saved together
 	w.expectFolders(t, 3)
 }
 

@@ -87,25 +87,24 @@ func (t Tasks) RestoreAll(ctx context.Context, groups [][]volumetasks.Backup, op
 func (t Tasks) restoreGroup(
 	ctx context.Context, group []volumetasks.Backup, options storagev1.RestoreOptions, earlier []storagev1.VolumeTask,
 ) (summaries []string, _ error) {
-	options.Together = options.Overwrite && len(group[0].With) == len(group)-1
-	var kept []string
+	whole := len(group[0].With) == len(group)-1
+	options.Together = options.Overwrite && whole
 	for _, b := range group {
 		options.ID = b.ID
 		spec := storagev1.VolumeTaskSpec{ClusterName: t.Cluster.Name, Action: storagev1.Restore, Claim: b.Claim, Restore: options}
 		summary, err := t.restoreOnce(ctx, spec, earlier)
-		switch {
-		case errors.As(err, new(hasDataError)): // another claim of the group may have lost its data
-			kept = append(kept, b.Claim)
-		case err != nil:
-			return summaries, err
-		case options.Together || !options.Overwrite: // the task has taken the others along
-			return []string{summary}, nil
-		default:
-			summaries = append(summaries, summary)
+		// The data may be that of a companion with a newer backup. A claim without a volume returns in spite of it.
+		if spec.Restore.IfMissing = false; errors.As(err, new(hasDataError)) && options.IfMissing && !whole {
+			summary, err = t.Run(ctx, spec)
 		}
-	}
-	if len(kept) > 0 {
-		summaries = append(summaries, "Skipped "+strings.Join(kept, ", ")+": the data is there")
+		if errors.As(err, new(hasDataError)) {
+			return []string{fmt.Sprintf("Skipped %s: %s", strings.Join(Claims(group), ", "), err)}, nil
+		} else if err != nil {
+			return summaries, err
+		}
+		if summaries = append(summaries, summary); options.Together || !options.Overwrite { // the task has taken the others along
+			break
+		}
 	}
 	return summaries, nil
 }
