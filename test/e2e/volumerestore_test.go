@@ -21,30 +21,30 @@ import (
 	"github.com/slipway-project/slipway/test/testimages"
 )
 
-const ledgerTemplate = `{{ range list "data" "log" }}
+const journalTemplate = `{{ range list "data" "log" }}
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {name: {{ . }}, labels: {app: ledger}}
+metadata: {name: {{ . }}, labels: {app: journal}}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 ---
 {{ end }}
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: ledger}
+metadata: {name: journal}
 spec:
-  selector: {matchLabels: {app: ledger}}
+  selector: {matchLabels: {app: journal}}
   template:
-    metadata: {labels: {app: ledger}}
+    metadata: {labels: {app: journal}}
     spec:
       terminationGracePeriodSeconds: 1
       tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
       containers:
-      - {name: ledger, image: "slipway.dev/busybox:v1", command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}, {name: log, mountPath: /log}]}
+      - {name: journal, image: "slipway.dev/busybox:v1", command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}, {name: log, mountPath: /log}]}
       volumes: [{name: data, persistentVolumeClaim: {claimName: data}}, {name: log, persistentVolumeClaim: {claimName: log}}]
 `
 
-// ledger is a chart with two claims in the namespace shop.
-type ledger struct {
+// journal is a chart with two claims in the namespace shop.
+type journal struct {
 	*workloadCluster
 	proxy string
 }
@@ -53,11 +53,11 @@ type ledger struct {
 func TestVolumeRestores(t *testing.T) {
 	long.Case(t)
 	m, folder, repository := startManagementCluster(t), t.TempDir(), testcharts.Serve(t, testcharts.Options{})
-	repository.Add(testcharts.Chart{"Chart.yaml": testcharts.Sample("1.0.0")["Chart.yaml"], "templates/ledger.yaml": ledgerTemplate})
+	repository.Add(testcharts.Chart{"Chart.yaml": testcharts.Sample("1.0.0")["Chart.yaml"], "templates/journal.yaml": journalTemplate})
 	m.must(os.WriteFile(filepath.Join(folder, store.Marker), nil, 0o600))
 	m.mustSlipway("create", "cluster", "demo", "--kubernetes-version", version, "--worker-machine-count", "0", "--addons", "storage", "--wait=9m")
-	l := ledger{m.waitForCluster(keyOf("demo"), 1, 0), testimages.File(t, fmt.Sprintf(`{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy,
-  metadata: {name: ledger}, spec: {clusterSelector: {}, repoURL: %q, chartName: sample, releaseName: ledger, namespace: shop}}`, repository.URL))}
+	l := journal{m.waitForCluster(keyOf("demo"), 1, 0), testimages.File(t, fmt.Sprintf(`{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy,
+  metadata: {name: journal}, spec: {clusterSelector: {}, repoURL: %q, chartName: sample, releaseName: journal, namespace: shop}}`, repository.URL))}
 	m.mustSlipway("apply", "-f", l.proxy, "--yes", "--wait=4m")
 	l.write(t, "saved")
 	m.applyVolumePolicy(`backups: {store: {folder: "` + folder + `"}, claims: [{match: "*/*", consistency: Freeze}]}`)
@@ -73,10 +73,10 @@ func TestVolumeRestores(t *testing.T) {
 	m.stage("one claim", l.testOneClaim)
 }
 
-func (l ledger) in(t *testing.T, script string) (output string) {
+func (l journal) in(t *testing.T, script string) (output string) {
 	t.Helper()
 	eventually(t, 3*time.Minute, "a Pod of the chart runs "+script, func() string {
-		got := l.kubectl("", "exec", "-n", "shop", "deployment/ledger", "--", "sh", "-c", script)
+		got := l.kubectl("", "exec", "-n", "shop", "deployment/journal", "--", "sh", "-c", script)
 		if output = strings.Join(strings.Fields(got.stdout), " "); got.exitCode != 0 {
 			time.Sleep(time.Second)
 			return got.String()
@@ -86,36 +86,36 @@ func (l ledger) in(t *testing.T, script string) (output string) {
 	return output
 }
 
-func (l ledger) write(t *testing.T, word string) { l.in(t, "echo "+word+" | tee /data/rows /log/rows") }
+func (l journal) write(t *testing.T, word string) { l.in(t, "echo "+word+" | tee /data/rows /log/rows") }
 
-func (l ledger) expect(t *testing.T, want string) {
+func (l journal) expect(t *testing.T, want string) {
 	t.Helper()
 	if got := l.in(t, "cat /data/rows /log/rows"); got != want {
 		t.Errorf("the claims have %q; want %q", got, want)
 	}
 }
 
-func (l ledger) locate(t *testing.T, name string) (node, folder string) {
+func (l journal) locate(t *testing.T, name string) (node, folder string) {
 	claim, volume := &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}
 	l.management.must(l.api.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: name}, claim))
 	l.management.must(l.api.Get(t.Context(), client.ObjectKey{Name: claim.Spec.VolumeName}, volume))
 	return volumes.HostOf(volume), volumes.FolderOf(volume)
 }
 
-func (l ledger) testNamespace(t *testing.T) {
+func (l journal) testNamespace(t *testing.T) {
 	m := l.management
-	m.mustKubectl("", "delete", "helmchartproxy", "ledger", "--timeout=2m")
+	m.mustKubectl("", "delete", "helmchartproxy", "journal", "--timeout=2m")
 	l.mustKubectl(t, "", "delete", "namespace", "shop", "--timeout=3m")
 	expectParts(t, l.volume(t, "restore", "--missing"), "No claim with a backup")
 	m.expectRefusal(m.slipway("volume", "restore", "shop/*"), "pass --yes")
 	expectParts(t, l.volume(t, "restore", "shop/*", "--yes"), "no claim", "Restored shop/data", "shop/log")
-	expectParts(t, l.kubectl("", "get", "-n", "shop", "pvc/log", "-o", "yaml").stdout, "meta.helm.sh/release-name: ledger", "managed-by: Helm", "app: ledger")
+	expectParts(t, l.kubectl("", "get", "-n", "shop", "pvc/log", "-o", "yaml").stdout, "meta.helm.sh/release-name: journal", "managed-by: Helm", "app: journal")
 	m.mustSlipway("apply", "-f", l.proxy, "--yes", "--wait=4m")
 	l.expect(t, "saved saved")
 	expectParts(t, l.volume(t, "restore", "shop/*", "--yes"), "Skipped shop/data, shop/log")
 }
 
-func (l ledger) testFolders(t *testing.T) {
+func (l journal) testFolders(t *testing.T) {
 	m := l.management
 	l.volume(t, "backup", "shop/data")
 	for _, claim := range []string{"data", "log"} {
@@ -135,7 +135,7 @@ func (l ledger) testFolders(t *testing.T) {
 	l.expect(t, "saved saved")
 }
 
-func (l ledger) testOneClaim(t *testing.T) {
+func (l journal) testOneClaim(t *testing.T) {
 	m := l.management
 	node, old := l.locate(t, "data")
 	id := strings.Fields(regexp.MustCompile(`shop/data +\w+`).FindString(m.mustSlipway("volume", "backups", "demo")))[1]
