@@ -175,6 +175,9 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 	if err != nil {
 		return nil, err
 	}
+	if flags.dryRun && asks && len(plan.Unfenced) > 0 && !plan.Manual {
+		fmt.Fprintln(t.out, terminal.EscapeLine(plan.FenceNote(flags.request.Fenced)))
+	}
 	fileKey, err := recovery.FileKey(proposal, keys)
 	if err = errors.Join(plan.Check(flags.request.Fenced, asks), err); err != nil || flags.dryRun {
 		return nil, err

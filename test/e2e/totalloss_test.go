@@ -83,25 +83,38 @@ func newTotalLoss(t *testing.T, edit func(*clusterFile), controlPlanes int, host
 	l.must(os.WriteFile(filepath.Join(l.safe, store.Marker), nil, 0o600))
 	l.mustKubectl(fmt.Sprintf(snapshotPolicy, recipient, fmt.Sprintf("{folder: %q}", l.safe)), "apply", "-f", "-")
 	l.applyVolumePolicy(fmt.Sprintf(`moveWithRollouts: true, allowOutage: true, backups: {store: {folder: %q},
-  claims: [{match: default/cache, skip: true}, {match: "*/*", skip: true, consistency: Stop}]}`, l.safe))
+  claims: [{match: default/cache, skip: true}, {match: default/old}, {match: "*/*", consistency: Stop}]}`, l.safe))
 	l.mustKubectl("", "wait", "--for=create", "secret/"+volumetasks.KeyName("prod"), "--timeout=2m")
 	return l
 }
 
 func (l totalLoss) saveManagement() { l.mustSlipway("backup", filepath.Join(l.safe, "newest.age")) }
 
-func (l totalLoss) install(manifests string) {
+// install waits for the policy's first backups, which would meet the writes of the test.
+func (l totalLoss) install(manifests string, saved ...string) {
 	l.w.mustKubectl(l.t, manifests, "apply", "-f", "-")
-	l.w.mustKubectl(l.t, "", "rollout", "status", "statefulset/db", "--timeout=4m")
-	l.w.mustKubectl(l.t, "", "wait", "pods", "--all", "--for=condition=Ready", "--timeout=4m")
+	eventually(l.t, creationTimeout, "the policy has saved the claims", func() string {
+		if got := l.slipway("volume", "backups", "prod").String(); !containsAll(got, saved) {
+			return got
+		}
+		return ""
+	})
+}
+
+func (l totalLoss) awaitApplication() {
+	eventually(l.t, creationTimeout, "the application runs", func() string {
+		return unless(l.w.kubectl("", "exec", "db-0", "--", "sh", "-c", "test -s /wal/rows && echo -n ok").stdout, "ok")
+	})
 }
 
 func (l totalLoss) write(row string) {
+	l.awaitApplication()
 	l.w.mustKubectl(l.t, "", "exec", "db-0", "--", "sh", "-c", fmt.Sprintf("echo %[1]s >>/data/rows; echo %[1]s >>/wal/rows", row))
 }
 
 func (l totalLoss) expectRows(rows string) {
 	l.t.Helper()
+	l.awaitApplication()
 	got := l.w.kubectl("", "exec", "db-0", "--", "sh", "-c", "echo $(cat /data/rows) / $(cat /wal/rows)")
 	if want := rows + " / " + rows; strings.TrimSpace(got.stdout) != want {
 		l.t.Errorf("the claims have %s\nwant %s", got, want)
@@ -120,8 +133,8 @@ func (l totalLoss) followSections(sections []string, variables string, flags []s
 	const recoverCommand = "slipway recover cluster prod --key slipway.key"
 	l.followText(strings.Join(sections, "\n"), l.folder,
 		"/mnt/safe/backups/NEWEST.age", filepath.Join(l.safe, "newest.age"), "/mnt/safe/backups", l.safe,
-		"$ slipway restore", "$ "+variables+" slipway restore",
-		"$ slipway up", "$ "+variables+" slipway up --kubernetes-version "+version,
+		"$ slipway restore", "$ "+variables+"slipway restore",
+		"$ slipway up", "$ "+variables+"slipway up --kubernetes-version "+version,
 		"host add admin@10.0.0.11 admin@10.0.0.12 admin@10.0.0.13 --key ~/.ssh/fleet", strings.Join(l.addArguments(flags, hosts...), " "),
 		"$ "+recoverCommand, "$ script -qec '"+recoverCommand+" >recover.log 2>&1' /dev/null <<<yes >/dev/null || { cat recover.log; false; }; cat recover.log")
 }
@@ -131,7 +144,7 @@ func TestTotalLossSameAddresses(t *testing.T) {
 	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "server-1"}, {Name: "server-2"}, {Name: "server-3"}}
 	l := newTotalLoss(t, func(*clusterFile) {}, 3, hosts...)
-	l.install(ledger + fmt.Sprintf(podWithClaim, "cache"))
+	l.install(ledger + fmt.Sprintf(podWithClaim, "cache"), "default/wal-db-0")
 	l.write("1")
 	eventually(t, reportTimeout, "the Machines list the volumes", func() string {
 		return unless(fmt.Sprint(strings.Count(l.mustSlipway("volume", "list", "prod"), "Guarded")), "3")
@@ -164,8 +177,6 @@ func TestTotalLossSameAddresses(t *testing.T) {
 	l.killWhen(command, func() bool {
 		return slices.ContainsFunc(l.restoreTasks(), func(task storagev1.VolumeTask) bool { return volumetasks.RecordOf(&task).Switched })
 	})
-	l.w.mustKubectl(t, "", "rollout", "status", "statefulset/db", "--timeout=4m")
-	eventually(t, reportTimeout, "the application runs", func() string { return unless(l.w.kubectl("", "exec", "db-0", "--", "echo", "-n", "ok").stdout, "ok") })
 	l.write("3")
 	got := l.slipway(command...)
 	logf(t, "%s", got)
@@ -193,9 +204,8 @@ func TestTotalLossOtherAddresses(t *testing.T) {
 		f.replace("      replicas: 3\n", "      replicas: 1\n    workers:\n      machineDeployments: [{name: md, class: worker, replicas: 1}]\n")
 	}, 1, old...)
 	l.saveManagement()
-	l.install(ledger + fmt.Sprintf(podWithClaim, "old"))
+	l.install(ledger + fmt.Sprintf(podWithClaim, "old"), "default/wal-db-0", "default/old")
 	l.write("1")
-	l.w.volume(t, "backup", "old")
 	l.w.mustKubectl(t, "", "delete", "pod/old", "pvc/old")
 	l.w.volume(t, "backup", "data-db-0")
 	l.mustSlipway("snapshot", "create", "prod")
@@ -211,7 +221,7 @@ func TestTotalLossOtherAddresses(t *testing.T) {
 		l.hosts[host.Name] = host
 	}
 	cache, began := cacheWithoutBundles(t), time.Now()
-	l.followSections(l.page, "env SLIPWAY_CACHE="+cache, nil, hosts...)
+	l.followSections(l.page, "SLIPWAY_CACHE="+cache+" ", nil, hosts...)
 	logf(t, "the page took %.0f s", time.Since(began).Seconds())
 
 	l.expectRows("empty 1")

@@ -34,7 +34,7 @@ type Workload struct {
 	ReadyInCache []string
 	// StalePods are on Nodes whose machines are gone.
 	StalePods []plan.Ref
-	// Claims are those with a local volume, by its host. They are read at the end of a restore that has given up disks.
+	// Claims have local volumes, and are listed by host. They are read at the end of a restore that has given up disks.
 	Claims map[string][]string
 }
 

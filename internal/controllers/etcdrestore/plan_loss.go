@@ -66,7 +66,7 @@ func addWorkers(s state, request restore.Request, proposal *restore.Proposal) {
 func addDisks(s state, request restore.Request, proposal *restore.Proposal) {
 	for _, machine := range s.Machines {
 		state := s.Members[machine.Name].State
-		if !request.Whole || proposal.Manual || state != restore.Gone && state != restore.Silent ||
+		if !request.Whole || proposal.Manual || s.Members[machine.Name].Alive || state != restore.Gone && state != restore.Silent ||
 			!slices.Contains(proposal.Lost, machine.Name) && !slices.Contains(proposal.Workers, machine.Name) {
 			continue
 		}
@@ -79,7 +79,7 @@ func addDisks(s state, request restore.Request, proposal *restore.Proposal) {
 	}
 }
 
-// lostWorkers returns those that may still have a host.
+// lostWorkers returns the lost workers that may still have a host.
 func lostWorkers(s state) []*clusterv1.Machine {
 	return slices.DeleteFunc(slices.Clone(s.Machines), func(machine *clusterv1.Machine) bool {
 		return !slices.Contains(s.running.Workers, machine.Name) || isHostDeleted(machine)

@@ -99,7 +99,7 @@ func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 func isLossProven(s state) bool {
 	all := voters(s)
 	left := slices.DeleteFunc(slices.Clone(all), func(machine *clusterv1.Machine) bool {
-		return s.Members[machine.Name].State == restore.Gone && !s.Members[machine.Name].Reinstalled // whoever installs hosts may not be done
+		return s.Members[machine.Name].State == restore.Gone && !s.Members[machine.Name].Reinstalled // the user may still be adding hosts
 	})
 	roles := assignRoles(s, restore.Request{})
 	return len(all) > 0 && len(left) < etcd.Quorum(len(all)) && len(roles.Unfenced) == 0 && !roles.Manual

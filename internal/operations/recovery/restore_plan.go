@@ -208,6 +208,11 @@ func (p Plan) checkDisks() error {
 	return nil
 }
 
+// FenceNote takes the place of the Question in a dry run.
+func (p Plan) FenceNote(fenced []string) string {
+	return "Machines that do not answer must be off and stay off. Confirm that at the question, or with --fenced " + fencedFlag(p.Proposal, fenced)
+}
+
 // Question also covers the machines that may only be cut off.
 func (p Plan) Question(cluster string) string {
 	question := "Restore etcd of Cluster " + cluster + "?"

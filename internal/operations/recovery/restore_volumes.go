@@ -73,7 +73,7 @@ func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, report func(s
 	}
 	if more := record.Volumes.More; more > 0 {
 		report(fmt.Sprintf("%d more claims have lost their disks. Restore them with: %s", more,
-			shell.Command("slipway volume restore --all --cluster %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))))
+			shell.Command("slipway volume restore --missing --cluster %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))))
 	}
 	return checkPods(ctx, tasks.Client, cluster, saved)
 }

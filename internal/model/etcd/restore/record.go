@@ -53,7 +53,7 @@ type Proposal struct {
 	Workers []string `json:"workers,omitempty"`
 	// Disks are the deleted Machines whose volumes are given up. Their claims stay, for their backups.
 	Disks []string `json:"disks,omitempty"`
-	// Silent are those of them that do not answer, so their data may still exist.
+	// Silent are the Disks that do not answer, so their data may still exist.
 	Silent []string `json:"silent,omitempty"`
 	// Target is the Survivor that runs the restored member; empty for a new Machine.
 	Target string `json:"target,omitempty"`
@@ -128,7 +128,7 @@ type Record struct {
 type Volumes struct {
 	// Since is the ID of the restore that has given up the first disk. Younger Machines have none of the data.
 	Since int64 `json:"since"`
-	// Claims are those of the restored cluster whose disks are gone. More counts the ones that do not fit into the record.
+	// Claims are in the restored cluster, and have lost their disks. More counts the ones that do not fit into the record.
 	Claims []string `json:"claims,omitempty"`
 	More   int      `json:"more,omitempty"`
 }
