@@ -3,6 +3,7 @@
 package volumedata
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -51,11 +52,9 @@ func (j *job) prepare(ctx context.Context) error {
 		plan.JoinFirst(reasons, 3, "; "))
 }
 
-func (j *job) findSizes(ctx context.Context) (err error) {
+func (j *job) findSizes(ctx context.Context) error {
 	if j.Spec.Action == storagev1.Restore {
-		j.result.From, _, err = j.findBackup(ctx, j.Spec.Restore.ID)
-		j.result.Sizes = []int64{j.result.From.Bytes}
-		return err
+		return cmp.Or(j.findBackups(ctx), j.checkMissing(ctx))
 	}
 	if j.Spec.Action == storagev1.Backup {
 		s, _, err := j.openRepositories(ctx)

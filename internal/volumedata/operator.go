@@ -58,7 +58,9 @@ func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
 		return nil
 	}
 	o.runner.Start(run.Owner, func(last *jobs.Job[volumetasks.Job]) bool {
-		last.State = volumetasks.Job{Verb: run.Verb, Inputs: run.Inputs, Err: last.State.Err}
+		// The inputs of a restore's Prepare follow from the backups that the one before has found.
+		was := last.State
+		last.State = volumetasks.Job{Verb: run.Verb, Inputs: run.Inputs, Err: was.Err, Result: volumetasks.Result{From: was.From, With: was.With, HasData: was.HasData}}
 		return true
 	}, func(ctx context.Context) func(*volumetasks.Job) {
 		j := &job{Operator: o, Run: run, began: time.Now()}
@@ -131,7 +133,8 @@ func (j *job) work(ctx context.Context) error {
 }
 
 func (j *job) slots() *jobs.Slots {
-	switch stopped := j.Verb == volumetasks.LastPass && j.Record.Consistency != storagev1.ConsistencyNone; {
+	switch stopped := j.Verb == volumetasks.LastPass && j.Record.Consistency != storagev1.ConsistencyNone &&
+		j.Record.Consistency != storagev1.ConsistencyFreeze; {
 	case j.Verb == volumetasks.Survey:
 		return j.surveys
 	case j.Scheduled && j.Spec.Action == storagev1.Backup && !stopped:
@@ -146,7 +149,9 @@ func (j *job) cluster() types.NamespacedName {
 
 func (j *job) oldFolders() (list []string) {
 	for _, v := range j.Record.Volumes {
-		list = append(list, volumes.FolderOf(&v.Old))
+		if folder := volumes.FolderOf(&v.Old); folder != "" { // a restored claim may have had none
+			list = append(list, folder)
+		}
 	}
 	return list
 }

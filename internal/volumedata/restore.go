@@ -6,20 +6,68 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// findBackup returns the newest backup whose ID begins with a text, and a session that can only read its repository.
-func (j *job) findBackup(ctx context.Context, id string) (none volumetasks.Backup, s session, _ error) {
-	cluster := types.NamespacedName{Namespace: j.Owner.Namespace, Name: cmp.Or(j.Spec.Restore.FromCluster, j.Spec.ClusterName)}
-	claim := cmp.Or(j.Spec.Restore.FromClaim, j.Spec.Claim)
+func (j *job) origin() (cluster types.NamespacedName, claim string) {
+	return types.NamespacedName{Namespace: j.Owner.Namespace, Name: cmp.Or(j.Spec.Restore.FromCluster, j.Spec.ClusterName)},
+		cmp.Or(j.Spec.Restore.FromClaim, j.Spec.Claim)
+}
+
+// findBackups finds the backup that a restore asks for, and the ones that were saved with it.
+func (j *job) findBackups(ctx context.Context) error {
+	cluster, claim := j.origin()
+	from, s, err := j.findBackup(ctx, claim, j.Spec.Restore.ID)
+	var list []volumetasks.Backup
+	if err == nil && from.Consistency != storagev1.ConsistencyNone {
+		list, err = List(ctx, s.repositories[0].store, cluster, path.Dir(claim))
+	}
+	if err != nil {
+		return err
+	}
+	j.result.From = from
+	for _, other := range list {
+		if volumetasks.Together(from, other) && other.Claim != claim &&
+			!slices.ContainsFunc(j.result.With, func(known volumetasks.Backup) bool { return known.Claim == other.Claim }) {
+			j.result.With = append(j.result.With, other)
+		}
+	}
+	for _, v := range j.Record.Volumes {
+		j.result.Sizes = append(j.result.Sizes, j.result.BackupFor(j.Spec, v).Bytes)
+	}
+	return nil
+}
+
+// checkMissing fails if a restore that may overwrite nothing finds a folder.
+func (j *job) checkMissing(ctx context.Context) error {
+	folders := j.oldFolders()
+	if !j.Spec.Restore.IfMissing || j.Record.Source.Machine == "" || len(folders) == 0 {
+		return nil
+	}
+	missing, err := j.missing(ctx, j.Record.Source.Machine, folders)
+	for _, v := range j.Record.Volumes {
+		if at := slices.Index(folders, volumes.FolderOf(&v.Old)); err == nil && at >= 0 && !missing[at] {
+			j.result.HasData = true
+			return fmt.Errorf("the claim %s has data on Machine %s; to give it up for the backup, run: %s --overwrite --together", v.Claim(),
+				j.Record.Source.Machine, volumetasks.Command("restore", j.Owner.Namespace, j.Spec.ClusterName, j.Spec.Claim))
+		}
+	}
+	return err
+}
+
+// findBackup returns the newest backup of a claim whose ID begins with a text, and a session that can only read its repository.
+func (j *job) findBackup(ctx context.Context, claim, id string) (none volumetasks.Backup, s session, _ error) {
+	cluster, _ := j.origin()
 	place, list, err := Find(ctx, j.Objects, cluster, claim)
 	at := slices.IndexFunc(list, func(backup volumetasks.Backup) bool {
 		return id == "" || len(id) >= 8 && strings.HasPrefix(backup.ID, id)
@@ -39,14 +87,24 @@ func (j *job) findBackup(ctx context.Context, id string) (none volumetasks.Backu
 	return list[at], s, err
 }
 
+// restore looks for the old folders again at its end, because their disk may have returned meanwhile.
 func (j *job) restore(ctx context.Context) error {
-	backup, s, err := j.findBackup(ctx, j.Record.From.ID)
-	if err != nil {
-		return err
+	for _, v := range j.Record.Volumes {
+		claim := v.Claim()
+		if claim == j.Spec.Claim {
+			_, claim = j.origin()
+		}
+		backup, s, err := j.findBackup(ctx, claim, cmp.Or(v.From, j.Record.From.ID))
+		if err != nil {
+			return err
+		}
+		before := j.result.Sent
+		s.Verb, s.Folders, s.Snapshot, s.Last = "restore", []string{v.Folder}, backup.ID, true
+		s.onReport = func(report protocol.VolumeReport) { j.progress(before + report.Done) }
+		if _, err := j.runOn(ctx, j.Record.Target.Machine, s); err != nil {
+			return err
+		}
+		j.result.Sent += backup.Bytes
 	}
-	s.Verb, s.Folders, s.Snapshot, s.Last = "restore", j.newFolders(), backup.ID, true
-	s.onReport = func(report protocol.VolumeReport) { j.progress(report.Done) }
-	_, err = j.runOn(ctx, j.Record.Target.Machine, s)
-	j.result.Sent = backup.Bytes
-	return err
+	return j.checkMissing(ctx)
 }

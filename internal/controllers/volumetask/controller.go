@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package volumetask takes a move, a backup or a restore through the steps that package volumetasks describes.
+// Package volumetask takes a VolumeTask through the steps that package volumetasks describes.
 package volumetask
 
 import (
@@ -37,6 +37,8 @@ func Controller(jobs volumetasks.Jobs) engine.Controller[Snapshot, storagev1.Vol
 			engine.WritesWorkload(volumeKind, "create", "patch", "delete"),
 			engine.WritesWorkload(claimKind, "create", "patch", "delete"),
 			engine.WritesWorkload(podKind, "create", "evict", "delete"),
+			engine.WritesWorkload(nodeKind, "patch"),
+			engine.WritesWorkload(namespaceKind, "create"),
 			engine.WritesWorkload(secretKind, "create", "patch", "delete"),
 			engine.Operates(volumetasks.System),
 		},

@@ -11,6 +11,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -30,11 +32,17 @@ type Snapshot struct {
 	Cluster  *clusterv1.Cluster
 	Policy   *storagev1.VolumePolicy
 	Machines []clusterv1.Machine
-	// Others are the names of the cluster's other running tasks, by their IDs.
-	Others      map[string]string
+	// Others are the cluster's other running tasks, by their IDs.
+	Others      map[string]Other
 	Job         volumetasks.Job
 	Workload    plan.Known[Workload]
 	LastFailure *plan.Failure
+}
+
+// Other describes another task.
+type Other struct {
+	Name, Claim                        string
+	Restores, Begun, Switched, Blocked bool
 }
 
 // Workload has objects of the workload cluster; of namespaced kinds, the ones in the namespace of the claim.
@@ -48,6 +56,13 @@ type Workload struct {
 	Residents map[string][]corev1.Pod
 	// Kept has the stopped Pods that no controller would create again; may be nil.
 	Kept *corev1.Secret
+	// Holds are the task's own, also the ones that have ended.
+	Holds []corev1.Pod
+	// Quotas and Absent, the objects that the Pods need in vain, are read before a stop.
+	Quotas []corev1.ResourceQuota
+	Absent []Need
+	// Namespace is read before a restore; nil if it does not exist.
+	Namespace *corev1.Namespace
 }
 
 func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs volumetasks.Jobs) (Snapshot, error) {
@@ -59,7 +74,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	if err := reader.Get(ctx, engine.Key{Namespace: key.Namespace, Name: task.Spec.ClusterName}, cluster); err != nil {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; volumetasks.RecordOf(task).Step.Ended() || hold(s) != nil {
+	if s.Cluster = cluster; volumetasks.RecordOf(task).Step.Ended() && !missesPods(task, s.Now) || hold(s) != nil {
 		return s, nil
 	}
 	policies, list, tasks := &storagev1.VolumePolicyList{}, &clusterv1.MachineList{}, &storagev1.VolumeTaskList{}
@@ -67,11 +82,15 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	if err := cmp.Or(reader.List(ctx, policies, own[:2]...), reader.List(ctx, list, own...), reader.List(ctx, tasks, own...)); err != nil {
 		return s, err
 	}
-	s.Policy, s.Others = settings.VolumePolicy(volumetasks.PolicyOf(policies.Items, cluster), cluster), map[string]string{}
+	s.Policy, s.Others = settings.VolumePolicy(volumetasks.PolicyOf(policies.Items, cluster), cluster), map[string]Other{}
 	s.Machines = slices.DeleteFunc(list.Items, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != cluster.Name })
 	for i := range tasks.Items {
-		if other := &tasks.Items[i]; other.UID != task.UID && !volumetasks.RecordOf(other).Step.Ended() {
-			s.Others[volumetasks.IDOf(other)] = other.Name
+		other := &tasks.Items[i]
+		if record := volumetasks.RecordOf(other); other.UID != task.UID && !record.Step.Ended() {
+			s.Others[volumetasks.IDOf(other)] = Other{
+				Name: other.Name, Claim: other.Spec.Claim, Restores: other.Spec.Action == storagev1.Restore,
+				Begun: record.Step != volumetasks.Checking, Switched: record.Switched, Blocked: other.Status.Blocked,
+			}
 		}
 	}
 	found, err := readWorkload(ctx, reader.Workloads(), s)
@@ -79,7 +98,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	return s, nil
 }
 
-// readWorkload reads the Pods after the volumes. So if a volume is missing, the list has each Pod that can have mounted it.
+// readWorkload reads the Pods after the volumes. So if a volume is missing, the list has each Pod that can have mounted it. The holds
+// are last, so one that is in force has been so during all other reads.
 func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (w Workload, _ error) {
 	if workloads == nil {
 		return w, engine.ErrNotConnected
@@ -107,11 +127,47 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 		list(residents, client.MatchingFields{"spec.nodeName": node})
 		w.Residents[node] = residents.Items
 	}
+	if err == nil && known.stopsPods() && known.record.Stopped.IsZero() && !s.Job.Running {
+		quotas := &corev1.ResourceQuotaList{}
+		list(quotas, namespace)
+		w.Quotas, err = quotas.Items, cmp.Or(err, readNeeds(ctx, from, known.users, &w))
+	}
+	if found := (&corev1.Namespace{}); err == nil && known.isRestore() && known.record.Stopped.IsZero() {
+		if err = from.Get(ctx, engine.Key{Name: string(namespace)}, found); err == nil {
+			w.Namespace = found
+		}
+		err = client.IgnoreNotFound(err)
+	}
 	if kept := (&corev1.Secret{}); err == nil && !known.record.Stopped.IsZero() {
 		if err = from.Get(ctx, known.keptName(), kept); err == nil {
 			w.Kept = kept
 		}
 		err = client.IgnoreNotFound(err)
 	}
+	if holds := (&corev1.PodList{}); known.record.Hold > 0 {
+		list(holds, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels{volumetasks.HoldLabel: known.id})
+		w.Holds = holds.Items
+	}
 	return w, err
+}
+
+func readNeeds(ctx context.Context, from client.Reader, pods []*corev1.Pod, into *Workload) error {
+	seen := map[Need]bool{}
+	for _, pod := range where(pods, serves) {
+		for _, need := range needsOf(pod) {
+			if seen[need] {
+				continue
+			}
+			seen[need] = true
+			object := map[string]client.Object{
+				accountKind.Kind: &corev1.ServiceAccount{}, configKind.Kind: &corev1.ConfigMap{}, secretKind.Kind: &corev1.Secret{},
+			}[need.Kind]
+			if err := from.Get(ctx, engine.Key{Namespace: pod.Namespace, Name: need.Name}, object); apierrors.IsNotFound(err) {
+				into.Absent = append(into.Absent, need)
+			} else if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -25,17 +28,20 @@ const maxRefusals = 6
 func Plan(snapshot Snapshot) plan.Plan[storagev1.VolumeTaskStatus] {
 	s := newState(snapshot)
 	decided := s.decide()
-	if !s.record.Step.Ended() {
+	status := s.status(decided.Outcome)
+	if !s.record.Step.Ended() || conditions.HasStatus(status.GetConditions(), storagev1.PodsStoppedCondition, metav1.ConditionTrue) {
 		decided = decided.RecheckAt(s.Now.Add(s.pollInterval()))
 	}
-	return plan.New(decided, s.status(decided.Outcome))
+	return plan.New(decided, status)
 }
 
 // pollInterval is short while the application is stopped.
 func (s *state) pollInterval() time.Duration {
-	switch s.record.Step {
-	case volumetasks.Stopping, volumetasks.Starting, volumetasks.Reverting:
-		return min(max(s.age()/40, 200*time.Millisecond), 10*time.Second)
+	switch step := s.record.Step; {
+	case step == volumetasks.Stopping, step == volumetasks.Switching, step == volumetasks.Reverting, step == volumetasks.Starting && s.record.Ready.IsZero():
+		return min(max(s.age()/40, 200*time.Millisecond), 2*time.Second)
+	case step == volumetasks.Finishing && s.stopsPods(): // the process may be closing
+		return time.Second
 	default:
 		return min(max(s.age()/10, time.Second), 10*time.Second)
 	}
@@ -54,7 +60,7 @@ func (s *state) decide() plan.Decision {
 	switch {
 	case s.Job.Running && (held != nil || over):
 		return *s.cancelJob()
-	case held != nil && !s.record.Stopped.IsZero() && !over && step != volumetasks.Cleaning:
+	case held != nil && s.mayBeDetached() && !over && step != volumetasks.Cleaning && s.record.Ready.IsZero():
 		return *s.block("its Pods may be stopped, and it cannot continue: %s", held.Outcome.Message)
 	case held != nil:
 		return *held
@@ -68,10 +74,12 @@ func (s *state) decide() plan.Decision {
 		return *s.block("%s; delete the task, and if its claim is Lost, follow docs/guides/volumes.md#interruptions", s.record.Problem)
 	case !s.Workload.OK():
 		return *s.wait("the cluster does not answer: %s", s.Workload.Err)
+	case s.strangeVolume() != "":
+		return *s.block("PersistentVolume %s in its record is no local volume of its claim; remove the finalizer of the task, and delete it", s.strangeVolume())
 	}
 	return *map[volumetasks.Step]func() *plan.Decision{
 		volumetasks.Checking: s.check, volumetasks.Copying: s.copy, volumetasks.Stopping: s.stop, volumetasks.Finishing: s.finish,
-		volumetasks.Starting: s.start, volumetasks.Cleaning: s.clean, volumetasks.Reverting: s.revert,
+		volumetasks.Switching: s.exchange, volumetasks.Starting: s.start, volumetasks.Cleaning: s.clean, volumetasks.Reverting: s.revert,
 	}[step]()
 }
 
@@ -101,15 +109,19 @@ func (s *state) block(format string, values ...any) *plan.Decision {
 	return new(plan.Block(storagev1.VolumeTaskBlockedReason, fmt.Sprintf(format, values...)))
 }
 
-// advance fails if another process has changed the record, so a task either switches or reverts.
+// save fails if another process has changed the record, so a task either switches or reverts.
+func (s *state) save(reason string) *plan.Decision {
+	return s.act("", inplace.Swap(kind, s.Task, volumetasks.RecordAnnotation, records.Encode(s.record), reason))
+}
+
 func (s *state) advance(step volumetasks.Step) *plan.Decision {
-	next := s.record
-	next.Step, next.Since = step, s.Now.UTC().Truncate(time.Millisecond)
-	return s.act("", inplace.Swap(kind, s.Task, volumetasks.RecordAnnotation, records.Encode(next), "its next step is "+string(step)))
+	next := *s
+	next.record.Step, next.record.Since = step, s.now()
+	return s.act("", next.save("its next step is "+string(step)).Actions...)
 }
 
 func (s *state) fail(format string, values ...any) *plan.Decision {
-	s.record.Problem = records.Short(fmt.Sprintf(format, values...))
+	s.record.Problem, s.record.Ready = records.Short(fmt.Sprintf(format, values...)), time.Time{}
 	return s.advance(volumetasks.Reverting)
 }
 
@@ -132,8 +144,6 @@ func (s *state) await(run volumetasks.Run, loss plan.Loss, doing string) *plan.D
 		return s.act(doing, s.operate(run).Taking(loss))
 	case !s.Job.Running:
 		return nil
-	case s.Job.Done > 0:
-		return s.wait("%s: %s of %s", doing, volumes.Size(s.Job.Done), volumes.Size(max(s.record.Bytes(), s.Job.Done)))
 	}
 	return s.wait("%s", doing)
 }

@@ -17,6 +17,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
@@ -26,29 +27,27 @@ import (
 const preparedFor = time.Minute
 
 // propose fills the record with the volumes and their source, or returns a refusal.
-func (s *state) propose() string {
-	if s.isBackup() {
-		if s.record.Consistency = s.wantedConsistency(); s.record.Consistency == "" {
-			return volumetasks.NoBackups(s.spec.ClusterName)
-		}
-	}
+func (s *state) propose() (refusal string) {
+	// Tasks lock their claims in one order, so two never wait for each other.
+	defer func() {
+		slices.SortFunc(s.record.Volumes, func(a, b volumetasks.Volume) int { return cmp.Compare(a.Claim(), b.Claim()) })
+	}()
 	claim := named(s.live.Claims, path.Base(s.spec.Claim))
 	switch {
-	case s.isRestore() && (claim == nil || claim.Spec.VolumeName == "" || s.spec.Restore.Overwrite && named(s.live.Volumes, claim.Spec.VolumeName) == nil):
-		s.record.Volumes = []volumetasks.Volume{s.firstVolume(claim)}
-		return ""
+	case s.isRestore():
+		return s.proposeRestore()
+	case !s.switches() && s.wantedConsistency() == "":
+		return volumetasks.NoBackups(s.spec.ClusterName)
 	case claim == nil:
 		return fmt.Sprintf("the claim %s does not exist; slipway volume list shows the claims", s.spec.Claim)
-	case s.isRestore() && !s.spec.Restore.Overwrite:
-		return fmt.Sprintf("the claim %s has data; restore into a new claim with --from-claim, or give that data up with --overwrite", s.spec.Claim)
+	case s.isBackup():
+		s.record.Consistency = s.wantedConsistency()
 	}
 	for ; claim != nil; claim = s.companion() {
 		if refusal := s.include(claim); refusal != "" {
 			return refusal
 		}
 	}
-	// Tasks lock their claims in one order, so two never wait for each other.
-	slices.SortFunc(s.record.Volumes, func(a, b volumetasks.Volume) int { return cmp.Compare(a.Claim(), b.Claim()) })
 	if s.record.Consistency == storagev1.ConsistencyCommands && len(s.users) == 0 {
 		s.record.Consistency = storagev1.ConsistencyStop // it stops nothing
 	}
@@ -62,6 +61,8 @@ func (s *state) wantedConsistency() storagev1.Consistency {
 		return ""
 	case s.spec.Backup.Stop:
 		return storagev1.ConsistencyStop
+	case s.spec.Backup.Freeze:
+		return storagev1.ConsistencyFreeze
 	}
 	return volumetasks.RuleFor(s.Policy.Spec.Backups, s.spec.Claim).Consistency
 }
@@ -83,7 +84,7 @@ func (s *state) localVolume(claim *corev1.PersistentVolumeClaim) *corev1.Persist
 
 // companion returns another local claim of the Pods, which must move or be saved at the same moment; nil if there is none.
 func (s *state) companion() *corev1.PersistentVolumeClaim {
-	if s.findUsers(); s.isRestore() || s.record.Consistency == storagev1.ConsistencyNone {
+	if s.findUsers(); s.spec.Action != storagev1.Move && (!s.isBackup() || s.record.Consistency == storagev1.ConsistencyNone) {
 		return nil
 	}
 	for _, pod := range s.users {
@@ -114,57 +115,84 @@ func (s *state) include(claim *corev1.PersistentVolumeClaim) (refusal string) {
 	}
 	s.record.Source = volumetasks.Place{Host: volumes.HostOf(volume)}
 	for i := range s.Machines {
-		if place := s.placeOf(&s.Machines[i]); place.Host == s.record.Source.Host {
+		// A deleted Machine can have the name of its successor on the same host.
+		if place := s.placeOf(&s.Machines[i]); place.Host == s.record.Source.Host && (s.record.Source.Machine == "" || !machines.Deleting(&s.Machines[i])) {
 			s.record.Source = place
 		}
 	}
-	s.record.Volumes = append(s.record.Volumes, s.describe(volume))
+	if other := s.rival(s.record.Source); other != "" {
+		return fmt.Sprintf("the Nodes %s and %s both claim the label %s=%s, so the place of the volume is unknown; find out which has changed it",
+			s.record.Source.Node, other, corev1.LabelHostname, s.record.Source.Host)
+	}
+	v := s.describe(volume)
+	if s.isBackup() {
+		v.Metadata = volumetasks.MetadataOf(claim)
+	}
+	s.record.Volumes = append(s.record.Volumes, v)
 	return ""
 }
 
 func (s *state) check() *plan.Decision {
-	if waiting := s.waitForLock(named(s.live.Claims, path.Base(s.spec.Claim))); waiting != nil {
-		return waiting
+	waiting := s.waitForLock(named(s.live.Claims, path.Base(s.spec.Claim)))
+	for _, v := range s.record.Volumes {
+		waiting = cmp.Or(waiting, s.waitForLock(s.liveClaim(v)))
 	}
-	if s.refusal != "" {
+	switch {
+	case waiting != nil:
+		return waiting
+	case s.refusal != "":
 		return s.block("%s", s.refusal)
 	}
-	if refused := first(s.checkSource, s.checkBudgets, s.checkCommands); refused != nil {
+	if refused := first(s.checkMissing, s.awaitSiblings, s.checkStop, s.checkCommands, s.prepare); refused != nil {
 		return refused
 	}
+	if !slices.Contains(s.Task.Finalizers, storagev1.VolumeTaskFinalizer) {
+		return s.act("", plan.AddFinalizer(kind, s.Task, storagev1.VolumeTaskFinalizer))
+	}
+	return s.begin(s.Job.Result)
+}
+
+// checkStop returns nil if the source works, and if the Pods that the task stops may stop now.
+func (s *state) checkStop() *plan.Decision {
+	return first(s.checkSource, s.checkReturn, s.awaitJobs, s.checkBudgets)
+}
+
+// prepare returns nil when s.Job has the sizes, the target and the backups of a restore.
+func (s *state) prepare() *plan.Decision {
+	if !s.switches() && !s.isBackup() {
+		return nil
+	}
+	// The Pods of a restore may fit only with the claims that the job has yet to name.
 	targets, refusal := s.targets()
-	if refusal != "" {
+	if refusal != "" && (!s.isRestore() || s.Job.From.ID != "") {
 		return s.block("%s", refusal)
 	}
 	run := volumetasks.Run{Verb: volumetasks.Prepare, Machines: targets, Inputs: fmt.Sprint(s.Task.Generation, targets)}
 	for _, volume := range s.record.Volumes {
-		run.Inputs += " " + string(volume.Old.UID)
+		run.Inputs += " " + volume.Claim() + " " + string(volume.Old.UID)
 	}
 	switch measuring := s.await(run, plan.Nothing, "checking the size and the room"); {
 	case measuring != nil:
 		return measuring
 	case s.Now.Sub(s.Job.Ended) > preparedFor:
 		return s.act("", s.operate(run))
-	case s.Job.Err != "":
-		return s.block("%s", s.Job.Err)
-	case !slices.Contains(s.Task.Finalizers, storagev1.VolumeTaskFinalizer):
-		return s.act("", plan.AddFinalizer(kind, s.Task, storagev1.VolumeTaskFinalizer))
+	case s.Job.Err != "" || refusal != "":
+		return s.block("%s", cmp.Or(s.Job.Err, refusal))
 	}
-	return s.begin(s.Job.Result)
+	return nil
 }
 
 func (s *state) begin(prepared volumetasks.Result) *plan.Decision {
-	if s.record.From = prepared.From; prepared.Machine != "" {
+	if prepared.Machine != "" {
 		s.record.Target = s.placeOf(named(s.Machines, prepared.Machine))
 	}
-	for i := range s.record.Volumes {
-		volume := &s.record.Volumes[i]
-		if volume.Bytes = prepared.Sizes[i]; volume.Old.Spec.ClaimRef.UID == "" {
-			spec, from := &volume.Old.Spec, prepared.From
-			spec.StorageClassName, spec.Capacity, spec.AccessModes = from.StorageClass, from.Capacity, from.AccessModes
-		}
+	for i, size := range prepared.Sizes {
+		s.record.Volumes[i].Bytes = size
 	}
-	s.record.Pods = s.podsToReturn()
+	if s.isRestore() {
+		s.adopt(prepared)
+	}
+	s.record.Pods, s.record.Warning = s.podsToReturn(), s.oneWayWarning()
 	return s.advance(volumetasks.Copying)
 }
 
@@ -192,9 +220,12 @@ func (s *state) checkCommands() *plan.Decision {
 	return nil
 }
 
-// lastPass adds the commands of a backup to the job.
+// lastPass adds the commands of a backup to the job, or the limit of its pause.
 func (s *state) lastPass() (run volumetasks.Run, problem string) {
-	if run.Verb = volumetasks.LastPass; s.record.Consistency != storagev1.ConsistencyCommands {
+	if run.Verb = volumetasks.LastPass; s.record.Consistency == storagev1.ConsistencyFreeze {
+		run.FreezeFor, run.FreezeLimit = s.freezeLimit()
+	}
+	if s.record.Consistency != storagev1.ConsistencyCommands {
 		return run, ""
 	}
 	if s.Policy != nil && s.Policy.Spec.Backups != nil {

@@ -19,10 +19,10 @@ import (
 
 // waitForLock returns nil unless another task works on a claim, which may be nil.
 func (s *state) waitForLock(claim *corev1.PersistentVolumeClaim) *plan.Decision {
-	if claim == nil || s.Others[holderOf(claim)] == "" {
+	if claim == nil || s.Others[holderOf(claim)].Name == "" {
 		return nil
 	}
-	return s.wait("waiting for VolumeTask %s, which works on the claim %s", s.Others[holderOf(claim)], claim.Name)
+	return s.wait("waiting for VolumeTask %s, which works on the claim %s", s.Others[holderOf(claim)].Name, claim.Name)
 }
 
 func holderOf(claim *corev1.PersistentVolumeClaim) string {
@@ -40,9 +40,12 @@ func (s *state) mark(claim *corev1.PersistentVolumeClaim, value, reason string) 
 func (s *state) lock() *plan.Decision {
 	for _, v := range s.record.Volumes {
 		switch claim, spec := s.liveClaim(v), v.Old.Spec; {
+		case claim == nil && s.live.Namespace == nil && s.spec.Restore.FromClaim == "": // with another name, it may be a typo
+			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: spec.ClaimRef.Namespace}}
+			return s.act("", plan.Create{Cluster: s.clusterKey(), Reason: "it gets the restored claims", Object: plan.Intent(namespaceKind, namespace)})
 		case claim == nil:
 			return s.act("", plan.Create{Cluster: s.clusterKey(), Reason: "it gets the backup", Object: plan.Intent(claimKind, &corev1.PersistentVolumeClaim{
-				ObjectMeta: metav1.ObjectMeta{Namespace: spec.ClaimRef.Namespace, Name: spec.ClaimRef.Name},
+				ObjectMeta: metav1.ObjectMeta{Namespace: spec.ClaimRef.Namespace, Name: spec.ClaimRef.Name, Labels: v.Labels, Annotations: v.Annotations},
 				Spec: corev1.PersistentVolumeClaimSpec{
 					VolumeName: v.Old.Name, StorageClassName: &spec.StorageClassName, AccessModes: spec.AccessModes,
 					Resources: corev1.VolumeResourceRequirements{Requests: spec.Capacity},
@@ -70,11 +73,13 @@ func (s *state) awaitBinding() *plan.Decision {
 	return nil
 }
 
-func (s *state) deleteNewClaim() *plan.Decision {
-	v := s.record.Volumes[0]
-	claim := s.liveClaim(v)
-	if v.Old.Spec.ClaimRef.UID != "" || claim == nil || claim.DeletionTimestamp != nil || claim.Spec.VolumeName != v.Old.Name || s.liveVolume(v) != nil {
-		return nil
+func (s *state) deleteNewClaims() *plan.Decision {
+	var actions []plan.Action
+	for _, v := range s.record.Volumes {
+		claim := s.liveClaim(v)
+		if v.Old.Spec.ClaimRef.UID == "" && claim != nil && claim.DeletionTimestamp == nil && claim.Spec.VolumeName == v.Old.Name && s.liveVolume(v) == nil {
+			actions = append(actions, plan.Delete{Ref: s.ref(claimKind, claim), Takes: plan.Nothing, Reason: "it would wait for the volume of a failed restore"})
+		}
 	}
-	return s.act("", plan.Delete{Ref: s.ref(claimKind, claim), Takes: plan.Nothing, Reason: "it would wait for the volume of a failed restore"})
+	return s.act("", actions...)
 }

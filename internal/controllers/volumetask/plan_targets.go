@@ -53,7 +53,7 @@ func (s *state) candidates() (list []*clusterv1.Machine) {
 
 // possibleNodes returns the Nodes whose Pods targets needs.
 func (s *state) possibleNodes() (names []string) {
-	if s.isBackup() || s.refusal != "" || s.record.Step != volumetasks.Checking && (s.record.Step != volumetasks.Copying || s.Job.Running) {
+	if !s.switches() || s.refusal != "" || s.record.Step != volumetasks.Checking && (s.record.Step != volumetasks.Copying || s.Job.Running) {
 		return nil
 	}
 	for _, machine := range s.candidates() {
@@ -66,7 +66,7 @@ func (s *state) possibleNodes() (names []string) {
 
 // targets returns the Machines on which the Pods may run, or else the reasons against each.
 func (s *state) targets() (names []string, refusal string) {
-	if s.isBackup() {
+	if !s.switches() {
 		return nil, ""
 	}
 	var reasons []string
@@ -100,6 +100,8 @@ func (s *state) unfit(machine *clusterv1.Machine) string {
 		return "is not ready"
 	case !volumetasks.HasAgent(machine):
 		return "is of another provider"
+	case hostOf(node) != s.placeOf(machine).Host || s.rival(s.placeOf(machine)) != "":
+		return "has a changed or shared label " + corev1.LabelHostname
 	case node.Spec.Unschedulable || inplace.RecordOf(machine).OutOfService() || hostcare.RecordOf(machine).Holds():
 		return "is cordoned"
 	}
@@ -176,11 +178,6 @@ func (s *state) outOfReach(node *corev1.Node, pod *corev1.Pod) string {
 		}
 	}
 	return ""
-}
-
-func (s *state) isStranded(claim *corev1.PersistentVolumeClaim) bool {
-	volume := s.localVolume(claim)
-	return s.isRestore() && volume != nil && !s.covers(claim.Name) && volumes.HostOf(volume) == s.record.Source.Host && !s.isReady(s.record.Source.Node)
 }
 
 // lack names a resource or a port that the other Pods of a Node have taken.

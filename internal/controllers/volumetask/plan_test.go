@@ -33,7 +33,7 @@ workload:
     - metadata: {name: pvc-1, uid: v, annotations: {pv.kubernetes.io/provisioned-by: slipway.dev/local-path}}
       spec:
         claimRef: {namespace: shop, name: data, uid: c}
-        local: {path: /old}
+        local: {path: /var/lib/slipway-volumes/pvc-old}
         nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [a]}]}]}}
     budgets: [{metadata: {name: db}, spec: {selector: {}}, status: {disruptionsAllowed: 1, expectedPods: 2, currentHealthy: 2, desiredHealthy: 1}}]
     pods:
@@ -43,6 +43,11 @@ workload:
     - &other {metadata: {namespace: shop, name: db-1}, spec: {nodeName: b, containers: [{ports: [{hostPort: 80}], resources: {requests: {cpu: 1}}}]}}
     residents: {b: [*other]}
 `
+
+const (
+	nodeA      = "    - {metadata: {name: a},"
+	stopBackup = "Backup, backup: {stop: true}}}\npolicy: {spec: {backups: {store: {}}}}"
+)
 
 func snapshotWith(t *testing.T, changes ...string) (s Snapshot) {
 	t.Helper()
@@ -55,7 +60,8 @@ func snapshotWith(t *testing.T, changes ...string) (s Snapshot) {
 func expectPlan(t *testing.T, s Snapshot, want string) {
 	t.Helper()
 	planned := Plan(s)
-	if got := fmt.Sprintf("%s %s %+v", planned.Outcome.Kind, planned.Outcome.Message, planned.Actions); !strings.Contains(got, want) ||
+	actions, _ := json.Marshal(planned.Actions)
+	if got := fmt.Sprintf("%s %s %+v %s", planned.Outcome.Kind, planned.Outcome.Message, planned.Actions, actions); !strings.Contains(got, want) ||
 		len(plan.Validate(planned)) > 0 {
 		t.Errorf("want %q, got %s %q", want, got, plan.Validate(planned))
 	}
@@ -63,6 +69,7 @@ func expectPlan(t *testing.T, s Snapshot, want string) {
 
 func TestChecks(t *testing.T) {
 	const pod, allowed = "containers: [{}]", "disruptionsAllowed: 1, expectedPods: 2, currentHealthy: 2"
+	const absent = "absent: [{kind: Secret, name: login}]\n    residents:"
 	const term = "{requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}}]}"
 	for _, test := range [][]string{
 		{"Acting checking the size"},
@@ -82,6 +89,18 @@ func TestChecks(t *testing.T) {
 		{"does not exist", "shop/data", "shop/date"},
 		{"has data", "Move", "Restore"},
 		{"no VolumePolicy with backups", "Move", "Backup"},
+		{"Nodes b and a both claim the label", "{zone: b}", "{kubernetes.io/hostname: a}"},
+		{"Waiting waiting for the end of Job dump", "uid: p}", "uid: p, ownerReferences: [{kind: Job, name: dump, controller: true}]}"},
+		{"Job dump still uses the claim", "uid: p}", "uid: p, ownerReferences: [{kind: Job, name: dump, controller: true}]}", `now: "2027-01-01T00`, `now: "2027-01-01T02`},
+		{"its Secret login does not exist", pod, "containers: [{envFrom: [{secretRef: {name: login}}]}]", "residents:", absent},
+		{"Acting checking the size", pod, "containers: [{envFrom: [{secretRef: {name: login, optional: true}}]}]", "residents:", absent},
+		{"exceeds the pods of ResourceQuota q", "residents:", "quotas: [{metadata: {name: q}, status: {hard: {pods: 1}, used: {pods: 2}}}]\n    residents:"},
+		{"Acting checking the size", "residents:", "quotas: [{metadata: {name: q}, status: {hard: {pods: 2}, used: {pods: 2}}}]\n    residents:"},
+		{"its template has a nodeName", "uid: p}",
+			"uid: p, ownerReferences: [{kind: ReplicaSet, controller: true}], managedFields: [{fieldsV1: {'f:spec': {'f:nodeName': {}}}}]}"},
+		{"Node a is cordoned; correct that, or choose the consistency Freeze", "Move}}", stopBackup, nodeA, nodeA + " spec: {unschedulable: true},"},
+		{"Node a has the taint gpu", "Move}}", stopBackup, nodeA, nodeA + " spec: {taints: [{key: gpu, effect: NoSchedule}]},"},
+		{"Acting checking the size", "Move}}", strings.Replace(stopBackup, "stop", "freeze", 1), nodeA, nodeA + " spec: {unschedulable: true},"},
 		{"was removed", "Move}", "Restore}, status: {step: Succeeded}"},
 	} {
 		expectPlan(t, snapshotWith(t, test[1:]...), test[0])
@@ -102,7 +121,7 @@ func TestRecordsFromAnotherTime(t *testing.T) {
 	} {
 		s := snapshotWith(t)
 		record := newState(s).record
-		record.Step, record.Target = test.step, volumetasks.Place{Machine: "b", Node: "b", Host: "b"}
+		record.Step, record.Stopped, record.Target = test.step, s.Now, volumetasks.Place{Machine: "b", Node: "b", Host: "b"}
 		if live := &s.Workload.Value.Volumes[0]; test.moved {
 			live.UID, live.Spec.Local.Path = "next", record.Volumes[0].Folder
 		}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -51,20 +52,24 @@ func (s *state) place(of side) volumetasks.Place {
 func (s *state) describe(volume *corev1.PersistentVolume) (v volumetasks.Volume) {
 	v.Old.Spec = *volume.Spec.DeepCopy()
 	v.Old.ObjectMeta = metav1.ObjectMeta{Name: volume.Name, UID: volume.UID, Labels: volume.Labels, Annotations: volume.Annotations}
-	if claim := volume.Spec.ClaimRef; !s.isBackup() {
+	if claim := volume.Spec.ClaimRef; s.switches() {
 		v.Folder = fmt.Sprintf("%s/pvc-%s-%d_%s_%.100s", manifests.VolumesDir, s.id, len(s.record.Volumes), claim.Namespace, claim.Name)
 	}
 	return v
 }
 
 // firstVolume is for a claim that has none, or does not exist.
-func (s *state) firstVolume(claim *corev1.PersistentVolumeClaim) volumetasks.Volume {
+func (s *state) firstVolume(name string, claim *corev1.PersistentVolumeClaim) volumetasks.Volume {
+	suffix := ""
+	if name != s.spec.Claim {
+		suffix = fmt.Sprint("-", len(s.record.Volumes))
+	}
 	volume := &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{
-			Name: "pvc-" + string(lifecycle.FirstUID(s.Task)), Annotations: map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner},
+			Name: "pvc-" + string(lifecycle.FirstUID(s.Task)) + suffix, Annotations: map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner},
 		},
 		Spec: corev1.PersistentVolumeSpec{
-			ClaimRef: &corev1.ObjectReference{APIVersion: "v1", Kind: claimKind.Kind, Namespace: path.Dir(s.spec.Claim), Name: path.Base(s.spec.Claim)},
+			ClaimRef: &corev1.ObjectReference{APIVersion: "v1", Kind: claimKind.Kind, Namespace: path.Dir(name), Name: path.Base(name)},
 
 			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
 		},
@@ -151,6 +156,36 @@ func (s *state) patch(volume *corev1.PersistentVolume, change plan.PatchOperatio
 	}}
 }
 
+// detachAll returns nil when no claim has a volume.
+func (s *state) detachAll(reason string) *plan.Decision {
+	var actions []plan.Action
+	for _, v := range s.record.Volumes {
+		actions = append(actions, s.detach(s.liveVolume(v), reason)...)
+	}
+	return s.act("", actions...)
+}
+
+// strangeVolume returns the name of a PersistentVolume that the record has no right to; empty if there is none.
+func (s *state) strangeVolume() string {
+	for _, v := range s.record.Volumes {
+		if live := s.liveVolume(v); live != nil {
+			if described, _ := volumes.From(live); described.Foreign && (live.UID == v.Old.UID || volumes.FolderOf(live) == v.Folder) {
+				return live.Name
+			}
+		}
+	}
+	return ""
+}
+
+// has reports whether a side has a folder of any claim, and keeps whether one of them still has its keeper.
+func (s *state) has(of side) bool {
+	return slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool { return s.manifest(v, of) != nil })
+}
+
+func (s *state) keeps(of side) bool {
+	return slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool { return s.keeper(v, of) != nil })
+}
+
 // attach returns nil when the claims have their volumes on one side.
 func (s *state) attach(on side) *plan.Decision {
 	const reason = "the Pods of its claim may start again"
@@ -208,7 +243,7 @@ func (s *state) dropKeepers() *plan.Decision {
 		for _, of := range []side{oldCopy, newCopy} {
 			switch keeper := s.keeper(v, of); {
 			case keeper == nil:
-			case volumes.FolderOf(keeper) == volumes.FolderOf(s.liveVolume(v)), s.record.Stopped.IsZero() && s.liveClaim(v) == nil:
+			case volumes.FolderOf(keeper) == volumes.FolderOf(s.liveVolume(v)), !s.mayBeDetached() && s.liveClaim(v) == nil:
 				actions = append(actions, s.detach(keeper, "the claim's own volume has its folder")...)
 			case keeper.Annotations[volumes.CopyAnnotation] != "":
 				actions = append(actions, s.patch(keeper, plan.PatchOperation{Op: "remove", Path: inplace.AnnotationPath(volumes.CopyAnnotation)}, "its task ends"))
@@ -218,7 +253,9 @@ func (s *state) dropKeepers() *plan.Decision {
 	return s.act("", actions...)
 }
 
+const retained = "; the unused copy stays as a retained volume, which slipway volume list shows"
+
 func (s *state) keepBoth(cause string) *plan.Decision {
-	s.record.Problem = cause + "; the unused copy stays as a retained volume, which slipway volume list shows"
+	s.record.Problem = cause + retained
 	return s.end(volumetasks.Failed)
 }

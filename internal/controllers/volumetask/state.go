@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -22,11 +23,15 @@ import (
 )
 
 var (
-	kind       = volumetasks.TaskKind
-	volumeKind = corev1.SchemeGroupVersion.WithKind("PersistentVolume")
-	claimKind  = corev1.SchemeGroupVersion.WithKind("PersistentVolumeClaim")
-	podKind    = corev1.SchemeGroupVersion.WithKind("Pod")
-	secretKind = corev1.SchemeGroupVersion.WithKind("Secret")
+	kind          = volumetasks.TaskKind
+	volumeKind    = corev1.SchemeGroupVersion.WithKind("PersistentVolume")
+	claimKind     = corev1.SchemeGroupVersion.WithKind("PersistentVolumeClaim")
+	podKind       = corev1.SchemeGroupVersion.WithKind("Pod")
+	secretKind    = corev1.SchemeGroupVersion.WithKind("Secret")
+	nodeKind      = corev1.SchemeGroupVersion.WithKind("Node")
+	namespaceKind = corev1.SchemeGroupVersion.WithKind("Namespace")
+	configKind    = corev1.SchemeGroupVersion.WithKind("ConfigMap")
+	accountKind   = corev1.SchemeGroupVersion.WithKind("ServiceAccount")
 )
 
 type state struct {
@@ -37,6 +42,8 @@ type state struct {
 	record volumetasks.Record
 	// refusal explains why the step Checking has no complete proposal in record.
 	refusal string
+	// hasData is true if that is a restore without consent.
+	hasData bool
 	// users are the Pods of the claims that have not ended.
 	users []*corev1.Pod
 }
@@ -72,10 +79,15 @@ func (s *state) isBackup() bool  { return s.spec.Action == storagev1.Backup }
 func (s *state) isRestore() bool { return s.spec.Action == storagev1.Restore }
 func (s *state) canceled() bool  { return s.Task.DeletionTimestamp != nil }
 
-// stopsPods is false for a backup beside the application.
+// switches is true for a task that gives its claims new folders.
+func (s *state) switches() bool { return s.isRestore() || s.spec.Action == storagev1.Move }
+
 func (s *state) stopsPods() bool {
-	return !s.isBackup() || s.record.Consistency == storagev1.ConsistencyStop
+	return s.switches() || s.record.Consistency == storagev1.ConsistencyStop
 }
+
+// now has the precision of a record.
+func (s *state) now() time.Time { return s.Now.UTC().Truncate(time.Millisecond) }
 
 func (s *state) age() time.Duration { return s.Now.Sub(s.record.Since) }
 
@@ -125,12 +137,39 @@ func (s *state) isReady(name string) bool {
 	return conditions.NodeReady(named(s.live.Nodes, name))
 }
 
+// hasClaims is false if a user has deleted all claims of the task, or their namespace.
+func (s *state) hasClaims() bool {
+	return slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool {
+		claim := s.liveClaim(v)
+		return claim != nil && claim.DeletionTimestamp == nil
+	})
+}
+
+func hostOf(node *corev1.Node) string { return cmp.Or(node.Labels[corev1.LabelHostname], node.Name) }
+
+// placeOf prefers the label that the Machine has recorded, because a kubelet can change that of its Node.
 func (s *state) placeOf(machine *clusterv1.Machine) volumetasks.Place {
 	place := volumetasks.Place{Machine: machine.Name, Node: machine.Status.NodeRef.Name, Host: volumes.RecordOf(machine).Host}
 	if node := named(s.live.Nodes, place.Node); node != nil {
-		place.Host = cmp.Or(node.Labels[corev1.LabelHostname], node.Name)
+		place.Host = cmp.Or(place.Host, hostOf(node))
 	}
 	return place
+}
+
+// rival returns another Node with the label of a place; empty if there is none. It could get the data and the key of the backups.
+func (s *state) rival(place volumetasks.Place) string {
+	for i := range s.live.Nodes {
+		if node := &s.live.Nodes[i]; place.Node != "" && node.Name != place.Node && hostOf(node) == place.Host {
+			return node.Name
+		}
+	}
+	for i := range s.Machines {
+		if other := s.placeOf(&s.Machines[i]); other.Host == place.Host && other.Node != place.Node && other.Node != "" && place.Node != "" &&
+			!machines.Deleting(&s.Machines[i]) {
+			return other.Node
+		}
+	}
+	return ""
 }
 
 func hasEnded(pod *corev1.Pod) bool {

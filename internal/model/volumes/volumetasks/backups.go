@@ -3,6 +3,9 @@
 package volumetasks
 
 import (
+	"cmp"
+	"encoding/json"
+	"maps"
 	"path"
 	"slices"
 	"time"
@@ -41,6 +44,35 @@ type Backup struct {
 type Metadata struct {
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
+}
+
+// maxMetadata leaves room in a record for many claims.
+const maxMetadata = 16 << 10
+
+// MetadataOf leaves out the keys that describe the present binding, and then the longest annotations until the rest fits.
+func MetadataOf(claim *corev1.PersistentVolumeClaim) Metadata {
+	m := Metadata{Labels: maps.Clone(claim.Labels), Annotations: maps.Clone(claim.Annotations)}
+	maps.DeleteFunc(m.Annotations, func(key, _ string) bool {
+		return slices.Contains([]string{"pv.kubernetes.io", "volume.kubernetes.io", "volume.beta.kubernetes.io", storagev1.GroupVersion.Group}, path.Dir(key))
+	})
+	longestLast := slices.SortedFunc(maps.Keys(m.Annotations), func(a, b string) int {
+		return cmp.Or(cmp.Compare(len(m.Annotations[a]), len(m.Annotations[b])), cmp.Compare(a, b))
+	})
+	size := sizeOf(m.Labels)
+	if size > maxMetadata {
+		return Metadata{}
+	}
+	for _, key := range longestLast {
+		if size += sizeOf(map[string]string{key: m.Annotations[key]}); size > maxMetadata {
+			delete(m.Annotations, key)
+		}
+	}
+	return m
+}
+
+func sizeOf(entries map[string]string) int {
+	text, _ := json.Marshal(entries) // strings never fail
+	return len(text)
 }
 
 // Together reports whether one task has saved two backups. It gives them one time, to the millisecond.

@@ -100,6 +100,16 @@ type Result struct {
 	Usage map[string]volumes.Usage
 }
 
+// BackupFor returns the backup that a restore gives one of its volumes.
+func (r Result) BackupFor(spec storagev1.VolumeTaskSpec, volume Volume) Backup {
+	for _, backup := range r.With {
+		if backup.Claim == volume.Claim() && backup.Claim != spec.Claim {
+			return backup
+		}
+	}
+	return r.From
+}
+
 // Jobs reports on the jobs of this process.
 type Jobs interface {
 	Job(owner plan.Ref) Job

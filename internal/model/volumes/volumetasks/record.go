@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,8 +17,10 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -28,6 +31,10 @@ const (
 	LockAnnotation = "storage.slipway.dev/last-task"
 	// CreatorLabel on a VolumeTask is "policy" or "command". Such a task is deleted an hour after its end.
 	CreatorLabel = "storage.slipway.dev/created-by"
+	// HoldLabel on a Pod is the ID of the VolumeTask for which it keeps other Pods off its Node.
+	HoldLabel = "storage.slipway.dev/hold"
+	// CordonAnnotation on a Node has the ID of the VolumeTask that has set or lifted its cordon, and whether it was cordoned before.
+	CordonAnnotation = "storage.slipway.dev/cordon"
 )
 
 // The values of CreatorLabel.
@@ -50,11 +57,13 @@ const (
 	Checking Step = "Checking"
 	// Copying is the pass during which the application runs.
 	Copying Step = "Copying"
-	// Stopping deletes the PersistentVolumes, so that no Pod of the claims can start, and then stops the running ones.
+	// Stopping holds new Pods of the claims back, and then stops the running ones.
 	Stopping Step = "Stopping"
 	// Finishing is the last pass.
 	Finishing Step = "Finishing"
-	// Starting creates the PersistentVolumes again. From here on only a user can choose the old copy, because the new one may have writes.
+	// Switching deletes the PersistentVolumes of a move or a restore, after which no Pod can start on the old copy.
+	Switching Step = "Switching"
+	// Starting creates them again, and ends the hold. From here on only a user can choose the old copy, because the new one may have writes.
 	Starting Step = "Starting"
 	// Cleaning removes the old copy, or verifies and lists a backup.
 	Cleaning Step = "Cleaning"
@@ -83,17 +92,28 @@ type Record struct {
 	Saved time.Time `json:"saved,omitzero"`
 	// From is the backup of a restore.
 	From Backup `json:"from,omitzero"`
+	// Without are the claims that were saved with it, and that the restore leaves out.
+	Without []string `json:"without,omitempty"`
 
 	// Pods is the number that must be ready again. Forced is true if they stop in spite of a budget.
 	Pods    int       `json:"pods,omitempty"`
 	Forced  bool      `json:"forced,omitempty"`
 	Stopped time.Time `json:"stopped,omitzero"`
-	// Switched is true once Pods may have used the new copy.
+	// Hold is the number of the Pod that holds them back since Held. Without one, the step Stopping deletes the PersistentVolumes instead:
+	// for a source that does not run, and in the records of earlier versions.
+	Hold int       `json:"hold,omitempty"`
+	Held time.Time `json:"held,omitzero"`
+	// Detached is true from the step Switching on, and Switched once Pods may have used the new copy.
+	Detached bool `json:"detached,omitempty"`
 	Switched bool `json:"switched,omitempty"`
+	// Ready is the time since which the Pods are ready again. Proof changes with each of their restarts.
+	Ready time.Time `json:"ready,omitzero"`
+	Proof string    `json:"proof,omitempty"`
 
 	// Figures describe the passes and the outage.
 	Figures []string `json:"figures,omitempty"`
-	// Problem is the cause of a failure, or else a warning.
+	// Warning is a risk that was known at the start. Problem is the cause of a failure, or else of a remainder.
+	Warning string `json:"warning,omitempty"`
 	Problem string `json:"problem,omitempty"`
 }
 
@@ -111,8 +131,9 @@ type Volume struct {
 	// Folder is the new copy. Its name is unique, so a task never writes to a folder that exists.
 	Folder string `json:"folder,omitempty"`
 	Bytes  int64  `json:"bytes,omitempty"`
-	// Backup is the ID that a backup has saved, or that a restore reads.
+	// Backup is the ID that a backup has saved, and From the one that a restore reads.
 	Backup string `json:"backup,omitempty"`
+	From   string `json:"from,omitempty"`
 	Metadata
 }
 
@@ -121,8 +142,20 @@ func (v Volume) Claim() string { return v.Old.Spec.ClaimRef.Namespace + "/" + v.
 
 // Valid implements records.Record.
 func (r Record) Valid() bool {
-	return slices.Contains([]Step{Copying, Stopping, Finishing, Starting, Cleaning, Reverting, Succeeded, Failed}, r.Step) && len(r.Volumes) > 0 &&
-		!slices.ContainsFunc(r.Volumes, func(v Volume) bool { return v.Old.Spec.ClaimRef == nil })
+	return slices.Contains([]Step{Copying, Stopping, Finishing, Switching, Starting, Cleaning, Reverting, Succeeded, Failed}, r.Step) && len(r.Volumes) > 0 &&
+		!slices.ContainsFunc(r.Volumes, func(v Volume) bool { return !v.valid() })
+}
+
+// valid accepts only the folders of Slipway's provisioner. The author of a task can give it a record, from which the controllers create
+// PersistentVolumes.
+func (v Volume) valid() bool {
+	isFolder := func(folder string) bool {
+		name, found := strings.CutPrefix(folder, manifests.VolumesDir+"/pvc-")
+		return found && !strings.Contains(name, "/")
+	}
+	described, _ := volumes.From(&v.Old)
+	return v.Old.Spec.ClaimRef != nil && !described.Foreign && (v.Folder == "" || isFolder(v.Folder)) &&
+		(v.Old.UID == "" || isFolder(volumes.FolderOf(&v.Old)))
 }
 
 // RecordOf returns the record of a task. The status is the evidence of a removed one, without which a restore would run twice.
@@ -149,8 +182,8 @@ func (r Record) Bytes() (sum int64) {
 // HoldsPods reports whether a task keeps Pods from starting.
 func HoldsPods(task *storagev1.VolumeTask) bool {
 	record, stopped := RecordOf(task), meta.FindStatusCondition(task.Status.GetConditions(), storagev1.PodsStoppedCondition)
-	return !record.Stopped.IsZero() && !record.Step.Ended() && (record.Step == Stopping || record.Step == Finishing || task.Status.Step != string(record.Step) ||
-		stopped != nil && stopped.Reason == storagev1.PodsHeldReason)
+	return !record.Stopped.IsZero() && !record.Step.Ended() &&
+		(slices.Contains([]Step{Stopping, Finishing, Switching}, record.Step) || stopped != nil && stopped.Reason == storagev1.PodsHeldReason)
 }
 
 // IDOf returns a short name of a task, which a move to another management cluster keeps.

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetask
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/utils/ptr"
+
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+)
+
+// jobTimeout is how long a task waits for a Job before it asks for a person.
+const jobTimeout = time.Hour
+
+// isBatch is true for a Pod that runs to its end, and whose owner counts a stop as a failure.
+func isBatch(pod *corev1.Pod) bool {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	return owner != nil && (owner.Kind == "Job" || cmp.Or(pod.Spec.RestartPolicy, corev1.RestartPolicyAlways) != corev1.RestartPolicyAlways)
+}
+
+// runningJob returns nil unless such a Pod is at work. In a restore, one that has not started may be waiting for the data.
+func (s *state) runningJob() *corev1.Pod {
+	for _, pod := range s.users {
+		if isBatch(pod) && isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName) && (!s.isRestore() || pod.Status.Phase == corev1.PodRunning) {
+			return pod
+		}
+	}
+	return nil
+}
+
+func (s *state) awaitJobs() *plan.Decision {
+	pod := s.runningJob()
+	if pod == nil || !s.stopsPods() {
+		return nil
+	}
+	owner := metav1.GetControllerOfNoCopy(pod)
+	if s.Now.Sub(cmp.Or(s.record.Since, lifecycle.Created(s.Task).Time)) > jobTimeout+s.Job.Took {
+		return s.block("%s %s still uses the claim, and a stop would make it fail; let it end, or delete it%s", owner.Kind, owner.Name, s.orFreeze())
+	}
+	return s.wait("waiting for the end of %s %s, which uses the claim", owner.Kind, owner.Name)
+}
+
+func (s *state) orFreeze() string {
+	if s.isBackup() {
+		return ", or choose the consistency Freeze"
+	}
+	return ""
+}
+
+// checkReturn refuses to stop a working Pod that would have no successor.
+func (s *state) checkReturn() *plan.Decision {
+	for _, pod := range where(s.users, serves) {
+		if obstacle := s.obstacle(pod); obstacle != "" && s.stopsPods() && !isBatch(pod) {
+			return s.block("Pod %s could not start again, because %s; correct that%s", pod.Name, obstacle, s.orFreeze())
+		}
+	}
+	return nil
+}
+
+func (s *state) obstacle(pod *corev1.Pod) string {
+	for _, need := range needsOf(pod) {
+		if slices.Contains(s.live.Absent, need) {
+			return fmt.Sprintf("its %s %s does not exist", need.Kind, need.Name)
+		}
+	}
+	for _, name := range volumes.ClaimNames(pod) {
+		if claim := named(s.live.Claims, name); claim == nil || claim.DeletionTimestamp != nil {
+			return "its claim " + name + " is deleted"
+		}
+	}
+	for _, quota := range s.live.Quotas {
+		for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
+			if used := quota.Status.Used[name]; limitsPods(name) && len(quota.Spec.Scopes) == 0 && quota.Spec.ScopeSelector == nil && used.Cmp(quota.Status.Hard[name]) > 0 {
+				return fmt.Sprintf("its namespace exceeds the %s of ResourceQuota %s", name, quota.Name)
+			}
+		}
+	}
+	if metav1.GetControllerOfNoCopy(pod) != nil && slices.ContainsFunc(pod.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Subresource == "" && entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:nodeName"`))
+	}) {
+		return "its template has a nodeName, so it would not wait for the volume"
+	}
+	if s.isBackup() {
+		return s.closedSource(pod)
+	}
+	return ""
+}
+
+func limitsPods(name corev1.ResourceName) bool {
+	return slices.Contains([]corev1.ResourceName{
+		corev1.ResourcePods, "count/pods", corev1.ResourceCPU, corev1.ResourceMemory,
+		corev1.ResourceRequestsCPU, corev1.ResourceRequestsMemory, corev1.ResourceLimitsCPU, corev1.ResourceLimitsMemory,
+	}, name)
+}
+
+// closedSource explains why the scheduler would not put a Pod on its present Node again; empty if it would.
+func (s *state) closedSource(pod *corev1.Pod) string {
+	node := named(s.live.Nodes, pod.Spec.NodeName)
+	if node == nil {
+		return ""
+	}
+	// A move lifts the cordon while its Pods are stopped.
+	open := *node
+	open.Spec.Taints = slices.DeleteFunc(slices.Clone(node.Spec.Taints), func(taint corev1.Taint) bool { return taint.Key == corev1.TaintNodeUnschedulable })
+	switch matches, _ := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node); {
+	case node.Spec.Unschedulable && (s.isBackup() || s.isOutOfService()):
+		return "Node " + node.Name + " is cordoned"
+	case untolerated(&open, pod) != "":
+		return fmt.Sprintf("Node %s has the taint %s", node.Name, untolerated(&open, pod))
+	case !matches || !s.meetsAffinities(node, pod):
+		return "Node " + node.Name + " no longer matches its selector or its affinities"
+	}
+	return ""
+}
+
+// oneWayWarning is for a move off a Node that a user has closed to the Pods on purpose.
+func (s *state) oneWayWarning() string {
+	for _, pod := range where(s.users, serves) {
+		if cause := s.closedSource(pod); cause != "" && s.switches() {
+			return fmt.Sprintf("if the task fails, Pod %s cannot return while %s", pod.Name, cause)
+		}
+	}
+	return ""
+}
+
+// Need is an object without which a Pod does not start.
+type Need struct{ Kind, Name string }
+
+func needsOf(pod *corev1.Pod) (needs []Need) {
+	add := func(kind, name string, optional *bool) {
+		if need := (Need{kind, name}); name != "" && !ptr.Deref(optional, false) && !slices.Contains(needs, need) {
+			needs = append(needs, need)
+		}
+	}
+	add(accountKind.Kind, pod.Spec.ServiceAccountName, nil)
+	for _, volume := range pod.Spec.Volumes {
+		config, secret := ptr.Deref(volume.ConfigMap, corev1.ConfigMapVolumeSource{}), ptr.Deref(volume.Secret, corev1.SecretVolumeSource{})
+		add(configKind.Kind, config.Name, config.Optional)
+		add(secretKind.Kind, secret.SecretName, secret.Optional)
+		for _, source := range ptr.Deref(volume.Projected, corev1.ProjectedVolumeSource{}).Sources {
+			config, secret := ptr.Deref(source.ConfigMap, corev1.ConfigMapProjection{}), ptr.Deref(source.Secret, corev1.SecretProjection{})
+			add(configKind.Kind, config.Name, config.Optional)
+			add(secretKind.Kind, secret.Name, secret.Optional)
+		}
+	}
+	for _, container := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		for _, source := range container.EnvFrom {
+			config, secret := ptr.Deref(source.ConfigMapRef, corev1.ConfigMapEnvSource{}), ptr.Deref(source.SecretRef, corev1.SecretEnvSource{})
+			add(configKind.Kind, config.Name, config.Optional)
+			add(secretKind.Kind, secret.Name, secret.Optional)
+		}
+		for _, variable := range container.Env {
+			source := ptr.Deref(variable.ValueFrom, corev1.EnvVarSource{})
+			config, secret := ptr.Deref(source.ConfigMapKeyRef, corev1.ConfigMapKeySelector{}), ptr.Deref(source.SecretKeyRef, corev1.SecretKeySelector{})
+			add(configKind.Kind, config.Name, config.Optional)
+			add(secretKind.Kind, secret.Name, secret.Optional)
+		}
+	}
+	return needs
+}
