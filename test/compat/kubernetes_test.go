@@ -44,8 +44,10 @@ func (b *volumeBench) runKubernetes() {
 	}
 	wanted := b.disks.Replicated
 	for _, object := range slices.Clone(b.workload.All(podKind)) {
-		wanted = wanted && object.GetDeletionTimestamp() != nil
-		b.syncPod(object)
+		if object.GetNamespace() == claimNamespace {
+			wanted = wanted && object.GetDeletionTimestamp() != nil
+			b.syncPod(object)
+		}
 	}
 	if wanted {
 		b.createPod(fmt.Sprint("db-", b.now.Unix()), metav1.OwnerReference{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "db", UID: "db", Controller: new(true)})
@@ -113,6 +115,7 @@ func (b *volumeBench) syncPod(object *unstructured.Unstructured) {
 		delete(b.disks.Mounts, pod.Name)
 		b.workload.Remove(object)
 	case running, volume == nil:
+	case pod.Spec.NodeName == "" && b.repels(volumes.HostOf(volume)):
 	case pod.Spec.NodeName == "":
 		b.set(object, volumes.HostOf(volume), "spec", "nodeName")
 	case pod.Spec.NodeName == volumes.HostOf(volume) && b.disks.Folders[placeOf(volume)].Complete:
@@ -120,6 +123,15 @@ func (b *volumeBench) syncPod(object *unstructured.Unstructured) {
 		b.disks.Mounts[pod.Name] = placeOf(volume)
 		b.set(object, map[string]any{"phase": "Running", "conditions": []any{map[string]any{"type": "Ready", "status": "True"}}}, "status")
 	}
+}
+
+// repels reports whether a Pod on a Node has an anti-affinity to the namespace of the claim.
+func (b *volumeBench) repels(node string) bool {
+	return slices.ContainsFunc(b.workload.All(podKind), func(object *unstructured.Unstructured) bool {
+		spec := typed[corev1.Pod](object).Spec
+		return spec.NodeName == node && spec.Affinity != nil &&
+			slices.Contains(spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].Namespaces, claimNamespace)
+	})
 }
 
 func (b *volumeBench) writeRow(place string) {

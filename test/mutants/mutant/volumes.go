@@ -66,10 +66,18 @@ var volumeMutants = []Mutant{
 var transferMutants = []Mutant{
 	{
 		Name: "move-beside-the-writer", Invariant: "a claim has a whole copy",
-		Scenario:    "an upgrade takes the volume along",
-		Description: "the last pass does not wait for the end of the Pods",
+		Scenario:    "the controllers vanish during stops",
+		Description: "a move switches although its Pods have returned to the old copy",
 		File:        "internal/controllers/volumetask/plan_steps.go",
-		Old:         "s.stopPods(placed, s.isRestore())",
-		New:         "s.stopPods(where(placed, serves), s.isRestore())",
+		Old:         "if s.record.Hold > 0 && step != volumetasks.Copying {",
+		New:         "if false {",
+	},
+	{
+		Name: "hold-without-deadline", Invariant: "stopped Pods return without the controllers",
+		Scenario:    "the controllers vanish during stops",
+		Description: "the hold of stopped Pods outlasts the controllers",
+		File:        "internal/controllers/volumetask/plan_hold.go",
+		Old:         "seconds := int64(holdFor / time.Second)",
+		New:         "seconds := int64(100 * holdFor / time.Second)",
 	},
 }

@@ -16,9 +16,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -59,7 +62,7 @@ func (r *run) announce() {
 
 func (r *run) install() {
 	c := r.sim.Workload
-	at := place{r.sim.Cloud.RunningInstances(func(i *core.Instance) bool { return !i.ControlPlane })[0].Name, "/volumes/" + volumeName}
+	at := place{r.sim.Cloud.RunningInstances(func(i *core.Instance) bool { return !i.ControlPlane })[0].Name, manifests.VolumesDir + "/" + volumeName}
 	bound := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: path.Dir(claim), Name: path.Base(claim)}}
 	bound.Spec.VolumeName = volumeName
 	c.Create(bound)
@@ -99,6 +102,7 @@ func (r *run) tick(cached place) {
 	if r.sim.Workload.APIAvailable() {
 		r.runPod(cached, live)
 	}
+	r.watchOutage(live)
 	r.sim.After(r.sim.RandomDuration(200*time.Millisecond, 2*time.Second), func() { r.tick(live) })
 }
 
@@ -148,8 +152,42 @@ func (r *run) runPod(cached, live place) {
 			})
 		}
 	}
-	if host := r.instance(cached.host); wanted && host.Running && c.Node(host) != nil && !core.IsCordoned(c.Node(host)) {
+	if host := r.instance(cached.host); !r.runHolds()[cached.host] && wanted && host.Running && c.Node(host) != nil && !core.IsCordoned(c.Node(host)) {
 		r.createPod(cached.host)
+	}
+}
+
+// runHolds is the kubelet for the Pods with a deadline, and returns the hosts on which they keep the database from being scheduled.
+func (r *run) runHolds() map[string]bool {
+	store, held := r.sim.Workload.Store, map[string]bool{}
+	for _, object := range slices.Clone(store.All(podKind.GroupKind())) {
+		if object.GetLabels()[volumetasks.HoldLabel] == "" {
+			continue
+		}
+		pod := store.Typed(object).(*corev1.Pod)
+		deadline := pod.CreationTimestamp.Add(time.Duration(*pod.Spec.ActiveDeadlineSeconds) * time.Second)
+		switch {
+		case pod.Status.Phase == corev1.PodFailed:
+		case r.sim.Now.After(deadline) && r.instance(pod.Spec.NodeName).Running:
+			r.sim.Logf("the hold %s expires", pod.Name)
+			store.MustModify(object, "status", func(content map[string]any) { content["status"] = map[string]any{"phase": "Failed"} })
+		default:
+			held[pod.Spec.NodeName] = true
+		}
+	}
+	return held
+}
+
+// watchOutage allows a claim without a volume only from the switch of a task on, or if its host has failed.
+func (r *run) watchOutage(live place) {
+	if live.host != "" {
+		return
+	}
+	if !slices.ContainsFunc(r.openTasks(), func(task *storagev1.VolumeTask) bool {
+		record := volumetasks.RecordOf(task)
+		return record.Detached || record.Hold == 0 && !record.Stopped.IsZero()
+	}) {
+		r.sim.ReportViolation(invariantBound, "the claim has no volume, and no task switches it")
 	}
 }
 

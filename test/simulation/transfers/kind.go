@@ -23,12 +23,15 @@ func init() { core.AddSteps(steps) }
 const (
 	invariantOneWriter = "a claim has one writer"
 	invariantWholeCopy = "a claim has a whole copy"
+	invariantBound     = "a claim stays bound until a switch"
+	invariantReturn    = "stopped Pods return without the controllers"
 )
 
 // The steps have no weight, so the other kinds of runs never draw them.
 const (
 	MoveStep    = "the user moves the volume"
 	KillStep    = "a step of a task will meet a kill"
+	absenceStep = "the controllers will vanish during a stop"
 	backupStep  = "the user saves the volume"
 	restoreStep = "the user restores the volume"
 	cancelStep  = "the user cancels the tasks"
@@ -37,7 +40,7 @@ const (
 // Victims and Moments are the choices of KillStep.
 var (
 	Victims = []string{"the controllers", "the source", "the target"}
-	Moments = []volumetasks.Step{volumetasks.Copying, volumetasks.Stopping, volumetasks.Finishing, volumetasks.Starting, volumetasks.Cleaning}
+	Moments = []volumetasks.Step{volumetasks.Copying, volumetasks.Stopping, volumetasks.Finishing, volumetasks.Switching, volumetasks.Starting, volumetasks.Cleaning}
 )
 
 func asking(action storagev1.Action) core.StepType {
@@ -46,7 +49,8 @@ func asking(action storagev1.Action) core.StepType {
 
 var steps = map[string]core.StepType{
 	MoveStep: asking(storagev1.Move), backupStep: asking(storagev1.Backup), restoreStep: asking(storagev1.Restore),
-	KillStep: {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).kill = &step }},
+	KillStep:    {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).kill = &step }},
+	absenceStep: {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).absence = &step }},
 	cancelStep: {Do: func(sim *core.Simulation, _ core.Step) {
 		for _, task := range core.StateOf[run](sim).openTasks() {
 			sim.DeleteIfExists(volumetasks.TaskKind, task.Name)
@@ -60,6 +64,11 @@ var scenarios = map[string]core.Scenario{
 	}},
 	"a rotation takes the volume along": {DrawSeed: 0xd24a8c71e06f93b5, Start: core.Small, Steps: []core.Step{
 		core.At(60, "the user rotates the authorities", 0, 0),
+	}},
+	"the controllers vanish during stops": {DrawSeed: 0x84c2f19e5b3d70a6, Start: core.Small, Steps: []core.Step{
+		core.At(59, absenceStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(399, absenceStep, 0, 1), core.At(400, MoveStep, 0, 0),
+		core.At(699, absenceStep, 0, 1), core.At(700, backupStep, 0, 0), core.At(999, absenceStep, 0, 0), core.At(1000, restoreStep, 0, 0),
+		core.At(1300, backupStep, 0, 0),
 	}},
 	"tasks meet": {DrawSeed: 0x39e5b7400c8ad16f, Start: core.Small, Steps: []core.Step{
 		core.At(60, MoveStep, 0, 0), core.At(60, backupStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(61, restoreStep, 0, 0),

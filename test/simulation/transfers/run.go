@@ -41,9 +41,9 @@ type run struct {
 	folders    map[place]*folder
 	containers []*container
 	// rows are acknowledged, and saved are in the last backup.
-	rows, saved int
-	tasks       int
-	kill        *core.Step
+	rows, saved   int
+	tasks         int
+	kill, absence *core.Step
 }
 
 func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []core.Step) {
@@ -151,10 +151,25 @@ func (r *run) onChange(_ *core.Simulation, before, after *unstructured.Unstructu
 	if record.Switched && (record.Step == volumetasks.Reverting || record.Step == volumetasks.Starting && record.From.ID != "") && next != nil {
 		r.rows, next.givenUp, cmp.Or(old, &folder{}).givenUp = next.rows, false, true
 	}
+	if step := r.absence; step != nil && record.Step == []volumetasks.Step{volumetasks.Stopping, volumetasks.Finishing}[step.Choice%2] {
+		r.absence = nil
+		r.sim.After(time.Duration(1-step.Choice%2)*time.Second, r.vanish)
+	}
 	if step := r.kill; step != nil && record.Step == Moments[step.Choice%len(Moments)] {
 		r.kill = nil
 		r.sim.After(r.sim.RandomDuration(0, time.Second), func() { r.strike(*step, record) })
 	}
+}
+
+// vanish pauses the Cluster, because the simulation restarts a killed process within seconds.
+func (r *run) vanish() {
+	r.sim.SetField(core.ClusterKind, core.ClusterName, true, "spec", "paused")
+	r.sim.After(2*time.Minute, func() {
+		if len(r.containers) != 1 {
+			r.sim.ReportViolation(invariantReturn, "the database has %d containers two minutes after the controllers have vanished", len(r.containers))
+		}
+	})
+	r.sim.After(3*time.Minute, func() { r.sim.SetField(core.ClusterKind, core.ClusterName, false, "spec", "paused") })
 }
 
 // strike kills a machine permanently if the step has no duration.
