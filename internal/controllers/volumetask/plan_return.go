@@ -86,15 +86,19 @@ func (s *state) obstacle(pod *corev1.Pod) string {
 			}
 		}
 	}
-	if metav1.GetControllerOfNoCopy(pod) != nil && slices.ContainsFunc(pod.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Subresource == "" && entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:nodeName"`))
-	}) {
+	if metav1.GetControllerOfNoCopy(pod) != nil && slices.ContainsFunc(pod.ManagedFields, createsOnNode) {
 		return "its template has a nodeName, so it would not wait for the volume"
 	}
 	if s.isBackup() {
 		return s.closedSource(pod)
 	}
 	return ""
+}
+
+// createsOnNode is true for the fields of a client that has created a Pod with its Node.
+func createsOnNode(entry metav1.ManagedFieldsEntry) bool {
+	return entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:nodeName"`)) &&
+		bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:ownerReferences"`))
 }
 
 func limitsPods(name corev1.ResourceName) bool {

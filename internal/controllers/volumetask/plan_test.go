@@ -97,7 +97,7 @@ func TestChecks(t *testing.T) {
 		{"exceeds the pods of ResourceQuota q", "residents:", "quotas: [{metadata: {name: q}, status: {hard: {pods: 1}, used: {pods: 2}}}]\n    residents:"},
 		{"Acting checking the size", "residents:", "quotas: [{metadata: {name: q}, status: {hard: {pods: 2}, used: {pods: 2}}}]\n    residents:"},
 		{"its template has a nodeName", "uid: p}",
-			"uid: p, ownerReferences: [{kind: ReplicaSet, controller: true}], managedFields: [{fieldsV1: {'f:spec': {'f:nodeName': {}}}}]}"},
+			"uid: p, ownerReferences: [{kind: ReplicaSet, controller: true}], managedFields: [{fieldsV1: {'f:ownerReferences': {}, 'f:nodeName': {}}}]}"},
 		{"Node a is cordoned; correct that, or choose the consistency Freeze", "Move}}", stopBackup, nodeA, nodeA + " spec: {unschedulable: true},"},
 		{"Node a has the taint gpu", "Move}}", stopBackup, nodeA, nodeA + " spec: {taints: [{key: gpu, effect: NoSchedule}]},"},
 		{"Acting checking the size", "Move}}", strings.Replace(stopBackup, "stop", "freeze", 1), nodeA, nodeA + " spec: {unschedulable: true},"},

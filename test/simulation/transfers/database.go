@@ -196,8 +196,15 @@ func (r *run) createPod(node string) {
 		Namespace: podKey.Namespace, Name: fmt.Sprint(podKey.Name, "-", r.sim.Now.UnixMilli()), Finalizers: []string{"example.com/kubelet"},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "db", UID: "db", Controller: new(true)}},
 	}}
-	pod.Spec.NodeName, pod.Spec.Volumes = node, []corev1.Volume{{
+	pod.Spec.Volumes = []corev1.Volume{{
 		Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: path.Base(claim)}},
 	}}
 	r.sim.Workload.Create(pod)
+	store := r.sim.Workload.Store
+	_, err := store.Modify(store.Find(podKind.GroupKind(), client.ObjectKeyFromObject(pod)), "scheduler", "", func(content map[string]any) {
+		content["spec"].(map[string]any)["nodeName"] = node
+	})
+	if err != nil {
+		r.sim.ReportViolation(core.InvariantSimulator, "place %s: %v", pod.Name, err)
+	}
 }
