@@ -30,7 +30,7 @@ const diaryManifest = `
     containers: [{name: diary, image: "slipway.dev/busybox:v1", volumeMounts: [{name: data, mountPath: /data}], command: [sh, -c,
       "trap 'while [ -e /data/busy ]; do sleep 0.1; done; echo stop >>/data/log; exit' TERM; echo start >>/data/log; sleep 9999 & wait"]}]}}}}`
 
-const diaryClaim, dumpManifest = "data-diary-0", `
+const diaryClaim, diaryJob = "data-diary-0", `
 {apiVersion: batch/v1, kind: Job, metadata: {name: dump}, spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never,
   tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}],
   containers: [{name: dump, image: "slipway.dev/busybox:v1", command: [sleep, "15"], volumeMounts: [{name: data, mountPath: /data}]}],
@@ -117,7 +117,7 @@ func (d diary) expectOneWriter(t *testing.T) {
 func (d diary) testJob(t *testing.T) {
 	volume := func() string { return d.kubectl("", "get", "pv", "-o", "jsonpath={.items[*].metadata.uid}").stdout }
 	before := volume()
-	d.mustKubectl(t, dumpManifest, "apply", "-f", "-")
+	d.mustKubectl(t, diaryJob, "apply", "-f", "-")
 	d.mustKubectl(t, "", "wait", "job/dump", "--for=jsonpath={.status.ready}=1", "--timeout=2m")
 	d.volume(t, "backup", diaryClaim)
 	d.mustKubectl(t, "", "wait", "job/dump", "--for=condition=Complete", "--timeout=30s")
