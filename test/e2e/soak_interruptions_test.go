@@ -46,7 +46,7 @@ const (
 	// holdExpiry covers the two minutes within which stopped Pods return without the controllers, and the writes that prove it.
 	holdExpiry = 2*time.Minute + 15*time.Second
 	// killVolumeAgent waits for the process, which the controllers start a moment after the step.
-	killVolumeAgent = `until kill -KILL $(grep -lszx 'volum[e]' /proc/[0-9]*/cmdline | cut -d / -f 3) 2>/dev/null; do
+	killVolumeAgent = `until kill -KILL $(` + findAgent + `) 2>/dev/null; do
   [ $SECONDS -lt 60 ] || { echo no agent works on a volume; exit 1; }; sleep 0.02
 done`
 )

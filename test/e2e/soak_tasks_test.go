@@ -25,10 +25,21 @@ const (
 	taskTimeout = 6 * time.Minute
 	// jobPatience is how long a Job keeps running beside a task that does not say that it waits for it.
 	jobPatience = 30 * time.Second
-	// awaitFreeze ends when the kernel has frozen the database, with either version of cgroups.
+	// findAgent prints the processes of the agent's jobs on volumes.
+	findAgent = `grep -lszx 'volum[e]' /proc/[0-9]*/cmdline | cut -d / -f 3`
+	// awaitFreeze ends when the kernel has frozen the database, with either version of cgroups. A fault takes longer to arrive than the
+	// pause of a small database lasts, so the script suspends the agent for three seconds.
 	awaitFreeze = `pids=$(grep -lsx postgres /proc/[0-9]*/comm | cut -d / -f 3)
 files=$(grep -rlsxF --include=cgroup.procs "$pids" /sys/fs/cgroup | sed 's/cgroup.procs$/freezer.state/p; s/freezer.state$/cgroup.events/')
-until grep -qsxE 'FROZEN|frozen 1' /dev/null $files; do [ $SECONDS -lt 120 ] || exit 1; sleep 0.02; done`
+frozen() { for file in $files; do [[ -e $file && $(<$file) =~ FROZEN|frozen\ 1 ]] && return; done; false; }
+for ((i = 0; SECONDS < 120; i++)); do
+  if frozen && kill -STOP $agent; then
+    (sleep 3; kill -CONT $agent) >/dev/null 2>&1 &
+    frozen; exit
+  fi
+  ((i % 20)) || agent=$(` + findAgent + `)
+  sleep 0.005
+done; false`
 )
 
 // soakTask is a move, a backup or a restore of the database that a fault interrupts.
@@ -70,6 +81,7 @@ func (task *soakTask) interrupt(fault soakAction) {
 	task.job.expectComplete()
 	if task.object.UID == "" {
 		s.removeForgottenCopies()
+		s.removeExpiredHolds()
 	}
 	if !succeeded {
 		logf(s.t, "$ %s\n%s", task.repetition, s.mustShell(task.repetition))
@@ -125,7 +137,7 @@ func (task *soakTask) await(point string) {
 }
 
 func (task *soakTask) isAt(point string) bool {
-	steps := []volumetasks.Step{volumetasks.Copying, volumetasks.Stopping, volumetasks.Finishing, volumetasks.Starting, volumetasks.Cleaning}
+	steps := []volumetasks.Step{"Copying", "Stopping", "Finishing", "Switching", "Starting", "Cleaning"}
 	from := func(step volumetasks.Step) bool {
 		return slices.Index(steps, volumetasks.RecordOf(task.object).Step) >= slices.Index(steps, step)
 	}
@@ -136,7 +148,7 @@ func (task *soakTask) isAt(point string) bool {
 	case "Frozen":
 		return task.frozen.Load() || from(volumetasks.Cleaning)
 	case "Switch":
-		return from(volumetasks.Starting)
+		return from("Switching")
 	case "Released":
 		return from(volumetasks.Starting) && !volumetasks.HoldsPods(task.object)
 	}

@@ -83,6 +83,11 @@ func (s *soak) expectNothingLeft() {
 		return ""
 	})
 	s.w.expectFolders(s.t, 1)
+	for _, node := range s.w.nodes(s.t) {
+		s.poll(reportTimeout, "no copy of a frozen backup is left on "+node.Name, func() string {
+			return s.on(s.hosts[node.Name], "ls -d "+protocol.VolumeFolder+"/.backups/copy-* 2>/dev/null || true")
+		})
+	}
 }
 
 // removeForgottenCopies is the work of hands for a task that the management cluster has lost. why must ask for it.
@@ -109,4 +114,14 @@ func (s *soak) removeForgottenCopies() {
 		s.advised = append(s.advised, "delete the copies of the lost task")
 		return ""
 	})
+}
+
+// removeExpiredHolds is for the same case. Kubernetes keeps a Pod that has reached its deadline.
+func (s *soak) removeExpiredHolds() {
+	for _, pod := range strings.Fields(s.w.kubectl("", "get", "pods", "-n", "kube-system", "--field-selector=status.phase=Failed", "-o", "name").stdout) {
+		if strings.HasPrefix(pod, "pod/slipway-hold-") {
+			s.w.mustKubectl(s.t, "", "delete", pod, "-n", "kube-system", "--ignore-not-found")
+			s.advised = append(s.advised, "unasked: delete "+pod)
+		}
+	}
 }
