@@ -30,7 +30,7 @@ var soakOperations = []soakStep{
 	{name: "volume-move", do: (*soak).moveDatabase, changesMachines: true},
 	{name: "volume-backup", do: both(typed("slipway volume backup data-db-0; slipway volume restore copy --from-claim data-db-0"), inCluster("delete pvc copy"))},
 	{name: "volume-freeze", since: 61, do: undisturbed(func(s *soak, _ *testhosts.Host) { s.backUp() }), harmless: true},
-	{name: "volume-drill", since: 61, do: undisturbed(typed("slipway volume drill prod")), harmless: true},
+	{name: "volume-drill", since: 61, do: undisturbed(typed("slipway volume drill")), harmless: true},
 }
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
