@@ -32,6 +32,9 @@ function Actions({ cluster: { summary, paused }, session, report }: { cluster: C
       <button type="button" onClick={() => run(downloadKubeconfig(summary))}>
         Download kubeconfig
       </button>
+      <a className="button" href={below("data")}>
+        Data
+      </a>
       <a className="button" href={below("yaml")}>
         YAML
       </a>

@@ -7,6 +7,7 @@ import { ChartsView } from "./Charts";
 import { ClassesView } from "./Classes";
 import { ClusterView } from "./Cluster";
 import { CreateView } from "./Create";
+import { StorageView } from "./Data";
 import { DeleteView } from "./Delete";
 import { EditView } from "./Edit";
 import { FleetView } from "./Fleet";
@@ -21,7 +22,7 @@ function view<T>(watch: string, show: (items: T[], session: Session) => ReactNod
   return { watch, show: (items: unknown[], session: Session) => show(items as T[], session) };
 }
 
-const clusterViews = new Map(Object.entries({ plan: EditView, yaml: YamlView, logs: LogsView, delete: DeleteView }));
+const clusterViews = new Map(Object.entries({ plan: EditView, yaml: YamlView, logs: LogsView, data: StorageView, delete: DeleteView }));
 
 function viewAt(path: string) {
   const [section, namespace = "", name = "", action] = path.split("/");

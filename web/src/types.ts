@@ -293,6 +293,13 @@ export interface Row {
   children?: Row[];
 }
 
+export interface Saved {
+  name: string;
+  time: string;
+  size: string;
+  facts: string[] | null;
+}
+
 export interface Session {
   server: string;
   namespaces?: string[];
@@ -310,6 +317,11 @@ export interface Status {
 export interface Step {
   text: string;
   command: boolean;
+}
+
+export interface Stored {
+  items?: Saved[];
+  damaged?: string[];
 }
 
 export interface Summary {
@@ -331,6 +343,18 @@ export interface Update {
   session: Session;
   status: Status;
   items: Record<string, unknown>;
+}
+
+export interface Volume {
+  name: string;
+  claim?: string;
+  machine: string;
+  state: string;
+  released?: boolean;
+  copy?: boolean;
+  size?: string;
+  missing?: boolean;
+  saved?: string;
 }
 
 export interface Way {

@@ -2,8 +2,10 @@
 
 // The tests share one management cluster and one tab, and build on each other.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { dirname, join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import axe from "axe-core";
@@ -439,6 +441,69 @@ test("a machine shows its address, and its logs as text", async () => {
   await card(page, "kubelet").getByText("No lines yet").waitFor();
   assert.ok(await page.evaluate('document.querySelector("pre").scrollTop > 0'));
   await inspect();
+});
+
+test("volumes, backups and snapshots have ages, and a silent store delays only its list", async (t) => {
+  const [folder, id, namespace] = [join(m.home, "store"), "5e0c7a31".repeat(8), "kept"];
+  const ago = (hours: number) => new Date(Date.now() - hours * 3_600_000);
+  const create = (apiVersion: string, kind: string, metadata: object, rest: object) =>
+    m.apply(JSON.stringify({ apiVersion, kind, metadata: { namespace, name: "shop", ...metadata }, ...rest }));
+  for (const [name, content] of Object.entries({
+    "../../.slipway-snapshots": "",
+    [`volume-backups/db/data/${id}.json`]: { id, claim: "db/data", time: ago(3), consistency: "Freeze", bytes: 3 << 20, annotations: { secret } },
+    [`volumes/db/data/snapshots/${id}`]: "",
+    "20270101-031500-k3xq.json": { name: "20270101-031500-k3xq", time: ago(72), size: 5 << 20, reason: html, kubernetesVersion: to },
+    "20270101-031500-k3xq.db.age": "",
+  })) {
+    const path = join(folder, namespace, "shop", name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, JSON.stringify(content));
+  }
+  await m.kubectl("create namespace", namespace);
+  const infrastructureRef = { apiGroup: "infrastructure.slipway.dev", kind: "HostMachine", name: "shop-a" };
+  await create("cluster.x-k8s.io/v1beta2", "Cluster", {}, { spec: { paused: true, infrastructureRef: { ...infrastructureRef, kind: "HostCluster" } } });
+  const annotations = {
+    "slipway.dev/local-volumes": JSON.stringify({ host: "a", volumes: ["data", "log"].map((name) => ({ name, claim: `db/${name}` })) }),
+    "storage.slipway.dev/volumes": JSON.stringify({ claims: { "db/data": { saved: ago(3) }, "db/log": { missing: true } } }),
+  };
+  const spec = { clusterName: "shop", bootstrap: { dataSecretName: "none" }, infrastructureRef };
+  await create("cluster.x-k8s.io/v1beta2", "Machine", { name: "shop-a", labels: { "cluster.x-k8s.io/cluster-name": "shop" }, annotations }, { spec });
+  const setStore = (store: object) => create("storage.slipway.dev/v1alpha1", "VolumePolicy", {}, { spec: { backups: { store } } });
+  await setStore({ folder });
+  const recipients = [(await m.slipway("backup key", join(m.home, "snapshots.key"))).trim()];
+  await create("etcd.slipway.dev/v1alpha1", "EtcdSnapshotPolicy", {}, { spec: { store: { folder }, recipients } });
+
+  await visit(page, `cluster/${namespace}/shop`);
+  await page.getByRole("link", { name: "Data", exact: true }).click();
+  const shows = async (title: string, want: RegExp, tab = page) => {
+    await card(tab, title).locator("li, .notice").first().waitFor();
+    assert.match(await card(tab, title).innerText(), want);
+  };
+  await shows("Volume backups", /db\/data.*3 h ago.*3\.0 MiB · 5e0c7a31 · consistency Freeze/s);
+  await shows("Local volumes", /db\/log.*Folder missing.*db\/data.*saved 3 h ago.*Machine shop-a · 3\.0 MiB in its last backup/s);
+  await shows("etcd snapshots", /k3xq.*3 d ago.*5\.0 MiB.*<img src=x/s);
+  assert.equal(await page.locator("main img, main i").count(), 0);
+  assert.doesNotMatch(await send(page, "volume-backups", { namespace, name: "shop" }), new RegExp(secret));
+  await inspect();
+
+  const silent = createServer().listen(0, "127.0.0.1").unref();
+  silent.on("connection", (socket) => socket.on("error", () => {}).unref());
+  t.after(() => silent.close());
+  await create("v1", "Secret", {}, { stringData: { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: secret } });
+  const endpoint = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  await setStore({ s3: { endpoint, bucket: "backups", credentialsSecret: { name: "shop" } } });
+  await Promise.all([page.waitForResponse("**/api/snapshots"), once(silent, "connection"), press(page, "Reload")]);
+  await shows("etcd snapshots", /k3xq/);
+  await card(page, "Volume backups").getByText("Loading").waitFor();
+
+  const kubeconfig = join(m.home, "reader");
+  await m.slipway(`access grant reader --view ${namespace} --output-file`, kubeconfig);
+  const tab = await open((await m.ui("--kubeconfig", kubeconfig)).link);
+  await visit(tab, `cluster/${namespace}/shop/data`);
+  await shows("Local volumes", /db\/data/, tab);
+  await shows("Volume backups", /Secret shop.*forbidden/, tab);
+  assert.match(await send(tab, "snapshots", { namespace: "default", name: "plain" }), /forbidden/);
+  await tab.close();
 });
 
 test("Hosts are free, claimed or quarantined", async () => {

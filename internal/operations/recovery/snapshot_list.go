@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -61,6 +62,19 @@ func listByPolicy(ctx context.Context, reader client.Reader, cluster *clusterv1.
 	if policy == nil {
 		return nil, nil, err
 	}
+	return listIn(ctx, reader, policy, cluster)
+}
+
+// ListOf is List for the store of a Cluster's policy, without which it fails.
+func ListOf(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (list []Listed, damaged []error, err error) {
+	policy, err := Policy(ctx, reader, cluster)
+	if err != nil {
+		return nil, nil, err
+	}
+	return listIn(ctx, reader, policy, cluster)
+}
+
+func listIn(ctx context.Context, reader client.Reader, policy *etcdv1.EtcdSnapshotPolicy, cluster *clusterv1.Cluster) ([]Listed, []error, error) {
 	from, err := store.Open(ctx, reader, policy)
 	if err != nil {
 		return nil, nil, err
