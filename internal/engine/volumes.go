@@ -12,3 +12,9 @@ type VolumeWatcher interface {
 	// reports the first list as a change of the connection, and later changes as changes of the Node.
 	LocalVolumes(cluster Key, host string) (list []volumes.Volume, known bool)
 }
+
+// StrandedVolumes is the part of Workloads that finds volumes which no Pod can use.
+type StrandedVolumes interface {
+	// StrandedVolumes returns the volumes of claims by their host, if that has no ready Node. It uses the watch of a VolumeWatcher.
+	StrandedVolumes(cluster Key) (byHost map[string][]volumes.Volume, known bool)
+}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -36,7 +37,8 @@ type Operator struct {
 
 	runner *jobs.Runner[plan.Ref, volumetasks.Job]
 	// The slots are for scheduled work. A person or a stopped application never waits for one.
-	backups, surveys *jobs.Slots
+	backups, surveys, searches *jobs.Slots
+	closing                    atomic.Bool
 	// programs has the SHA-256 and the path of restic by architecture.
 	programs sync.Map
 }
@@ -44,8 +46,12 @@ type Operator struct {
 // Start makes the Operator ready. Its jobs end with the context.
 func (o *Operator) Start(process context.Context) *Operator {
 	o.runner, o.backups, o.surveys = jobs.New[plan.Ref, volumetasks.Job](process), jobs.NewSlots(4), jobs.NewSlots(8)
+	o.searches = jobs.NewSlots(32)
 	return o
 }
+
+// Close tells all tasks, through their jobs, that the process is about to end.
+func (o *Operator) Close() { o.closing.Store(true) }
 
 // Operate starts or cancels a job, and returns at once.
 func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
@@ -77,7 +83,7 @@ func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
 // Job implements volumetasks.Jobs.
 func (o *Operator) Job(owner plan.Ref) volumetasks.Job {
 	found := o.runner.Get(owner)
-	found.State.Running, found.State.Ended = found.Running, found.Ended
+	found.State.Running, found.State.Ended, found.State.Closing = found.Running, found.Ended, o.closing.Load()
 	return found.State
 }
 
@@ -135,8 +141,10 @@ func (j *job) work(ctx context.Context) error {
 func (j *job) slots() *jobs.Slots {
 	switch stopped := j.Verb == volumetasks.LastPass && j.Record.Consistency != storagev1.ConsistencyNone &&
 		j.Record.Consistency != storagev1.ConsistencyFreeze; {
-	case j.Verb == volumetasks.Survey:
+	case j.Verb == volumetasks.Survey && j.Spec.Action == storagev1.Move:
 		return j.surveys
+	case j.Verb == volumetasks.Survey:
+		return j.searches
 	case j.Scheduled && j.Spec.Action == storagev1.Backup && !stopped:
 		return j.backups
 	}

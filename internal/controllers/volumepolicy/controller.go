@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package volumepolicy applies a VolumePolicy to a Cluster. It creates the VolumeTasks for backups and for deleted Machines, one of each at
-// a time, and writes the notes of the Machines. It also reports and deletes the tasks of commands.
+// Package volumepolicy applies a VolumePolicy to a Cluster. It creates the VolumeTasks for backups and for deleted Machines, in turns, and writes
+// the notes of the Machines. Without a policy too, it reports missing folders and stopped Pods, and deletes the tasks of commands.
 package volumepolicy
 
 import (
@@ -15,12 +15,13 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
-// Controller returns the controller. Clusters without a policy and without tasks cause no request.
+// Controller returns the controller. Clusters without a policy, volumes and tasks cause no request.
 func Controller(jobs volumetasks.Jobs) engine.Controller[Snapshot, Status] {
 	return engine.Controller[Snapshot, Status]{
 		Name: "volumepolicy", Kind: kind,
@@ -31,6 +32,7 @@ func Controller(jobs volumetasks.Jobs) engine.Controller[Snapshot, Status] {
 			}),
 			engine.Watches(&storagev1.VolumeTask{}, clusterOf),
 			engine.Watches(&clusterv1.Machine{}, clusterOf).WhenChanged(watchedMachineFields),
+			engine.WatchesWorkloadNodes(clusterOfEvent),
 			engine.ReadsUncached(&corev1.Secret{}),
 			engine.WatchesSystem(volumetasks.System, func(ctx context.Context, _ engine.Reader, enqueue func(engine.Key)) error {
 				jobs.Watch(ctx, kind.Kind, enqueue)
@@ -72,6 +74,14 @@ func clusterOf(_ context.Context, _ engine.Reader, object client.Object) []engin
 	return []engine.Key{{Namespace: object.GetNamespace(), Name: machines.SpecClusterName(object)}}
 }
 
+// clusterOfEvent leaves out ready Nodes, whose volumes reach this controller through their Machines.
+func clusterOfEvent(_ context.Context, _ engine.Reader, event engine.WorkloadEvent) []engine.Key {
+	if conditions.NodeReady(event.Node) {
+		return nil
+	}
+	return []engine.Key{event.Cluster}
+}
+
 func watchedClusterFields(object client.Object) string {
 	cluster := object.(*clusterv1.Cluster)
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Labels, cluster.Annotations, ownConditions(cluster))
@@ -82,5 +92,9 @@ func watchedMachineFields(object client.Object) string {
 	if !volumetasks.HasAgent(machine) {
 		return ""
 	}
-	return fmt.Sprint(machine.Annotations, machines.Deleting(machine), volumes.Answers(machine))
+	fields := fmt.Sprint(machine.Annotations, machines.Deleting(machine), volumes.Answers(machine))
+	if machine.Annotations[volumes.RecordAnnotation] == "" {
+		return fields
+	}
+	return fields + bootOf(machine)
 }

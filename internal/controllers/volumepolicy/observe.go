@@ -32,7 +32,14 @@ type Snapshot struct {
 	Policy   storagev1.VolumePolicySpec
 	Machines []clusterv1.Machine
 	Tasks    []storagev1.VolumeTask
-	Survey   volumetasks.Job
+	// Survey measures the volumes, and Search looks for their folders. Jobs are by the name of their task.
+	Survey, Search volumetasks.Job
+	Jobs           map[string]volumetasks.Job
+	// ConnectedSince is zero without a connection to the workload cluster.
+	ConnectedSince time.Time
+	// Stranded has the volumes of claims by their host, if that has neither a Machine nor a ready Node.
+	Stranded        map[string][]volumes.Volume
+	StrandedUnknown bool
 	// NewKey is a random password if the backups have none.
 	NewKey string `json:"-"`
 }
@@ -49,16 +56,25 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	}
 	s.Machines = slices.DeleteFunc(list.Items, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != key.Name })
 	s.Tasks = slices.DeleteFunc(tasks.Items, func(task storagev1.VolumeTask) bool { return task.Spec.ClusterName != key.Name })
+	s.observeStranded(reader, key)
 	if policy := settings.VolumePolicy(volumetasks.PolicyOf(policies.Items, cluster), cluster); policy != nil {
 		s.Policy = policy.Spec
-	} else if len(s.Tasks)+len(ownConditions(cluster)) == 0 &&
-		!slices.ContainsFunc(s.Machines, func(machine clusterv1.Machine) bool {
-			return machine.Annotations[volumes.NotesAnnotation] != "" || volumes.HasCopy(&machine)
+	} else if len(s.Tasks)+len(s.Stranded)+len(ownConditions(cluster)) == 0 &&
+		!slices.ContainsFunc(s.Machines, func(m clusterv1.Machine) bool {
+			return m.Annotations[volumes.NotesAnnotation] != "" || volumes.HasData(&m)
 		}) {
 		return s, nil
 	}
 	slices.SortFunc(s.Machines, func(a, b clusterv1.Machine) int { return cmp.Compare(a.Name, b.Name) })
-	if s.Cluster, s.Survey = cluster.DeepCopy(), jobs.Job(plan.RefTo(kind, cluster)); s.Policy.Backups == nil {
+	s.Cluster, s.Jobs = cluster.DeepCopy(), map[string]volumetasks.Job{}
+	s.Survey, s.Search = jobs.Job(plan.RefTo(kind, cluster)), jobs.Job(searchOwner(cluster))
+	for i := range s.Tasks {
+		s.Jobs[s.Tasks[i].Name] = jobs.Job(plan.RefTo(volumetasks.TaskKind, &s.Tasks[i]))
+	}
+	if probe := reader.Workloads().Probe(key); probe.Connected {
+		s.ConnectedSince = probe.ReachableSince
+	}
+	if s.Policy.Backups == nil {
 		return s, nil
 	}
 	err := reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: volumetasks.KeyName(key.Name)}, &corev1.Secret{})
@@ -66,4 +82,16 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 		s.NewKey = rand.Text() + rand.Text()
 	}
 	return s, client.IgnoreNotFound(err)
+}
+
+func (s *Snapshot) observeStranded(reader engine.Reader, key engine.Key) {
+	finder, finds := reader.Workloads().(engine.StrandedVolumes)
+	if !finds || !slices.ContainsFunc(s.Machines, func(machine clusterv1.Machine) bool { return volumetasks.HasAgent(&machine) }) {
+		return
+	}
+	byHost, known := finder.StrandedVolumes(key)
+	for i := range s.Machines {
+		delete(byHost, cmp.Or(volumes.RecordOf(&s.Machines[i]).Host, s.Machines[i].Status.NodeRef.Name))
+	}
+	s.Stranded, s.StrandedUnknown = byHost, !known
 }

@@ -64,7 +64,7 @@ func (p *planner) decide() plan.Decision {
 	if len(actions) == 0 && p.NewKey == "" {
 		actions = p.createTask(storagev1.Backup)
 	}
-	if len(actions) == 0 {
+	if actions = append(p.searchFolders(), actions...); len(actions) == 0 {
 		return plan.Converge("NothingDue")
 	}
 	return plan.Act("ApplyingPolicy", "", actions...)
@@ -76,14 +76,14 @@ func (p *planner) writeNotes() (actions []plan.Action) {
 		machine := &p.Machines[i]
 		notes := volumes.Notes{Moves: p.Policy.MoveWithRollouts && volumetasks.HasAgent(machine), Claims: map[string]volumes.Note{}}
 		for _, c := range p.claims {
-			if c.machine == machine && (notes.Moves || p.Policy.Backups != nil) {
+			if c.machine == machine && (notes.Moves || p.Policy.Backups != nil || c.note.Missing) {
 				notes.Claims[c.name] = c.note
 			}
 		}
 		switch text := records.Encode(notes); {
 		case text == cmp.Or(machine.Annotations[volumes.NotesAnnotation], "{}"):
 		case text == "{}":
-			actions = append(actions, plan.RemoveAnnotation(machineKind, machine, volumes.NotesAnnotation, "no VolumePolicy concerns it"))
+			actions = append(actions, plan.RemoveAnnotation(machineKind, machine, volumes.NotesAnnotation, "nothing is left to note"))
 		default:
 			intent := plan.IntentFor(machineKind, machine)
 			intent.SetAnnotations(map[string]string{volumes.NotesAnnotation: text})
@@ -118,19 +118,4 @@ func (p *planner) requestSnapshot() []plan.Action {
 		}
 	}
 	return nil
-}
-
-// survey keeps the sizes current for slipway plan. A slow one is repeated less often.
-func (p *planner) survey() []plan.Action {
-	run := volumetasks.Run{Owner: plan.RefTo(kind, p.Cluster), Verb: volumetasks.Survey, Spec: storagev1.VolumeTaskSpec{ClusterName: p.Cluster.Name}}
-	for _, c := range p.claims {
-		if p.Policy.MoveWithRollouts && c.volume != "" && volumetasks.HasAgent(c.machine) && volumes.Answers(c.machine) {
-			run.Machines, run.Inputs = slices.Compact(append(run.Machines, c.machine.Name)), run.Inputs+c.volume
-		}
-	}
-	if run.Inputs == "" || p.Survey.Running || slices.ContainsFunc(p.tasks, func(t task) bool { return t.Step != volumetasks.Checking && !t.Step.Ended() }) ||
-		p.Survey.Inputs == run.Inputs && !p.due(p.Survey.Ended.Add(min(max(200*p.Survey.Took, 2*time.Minute), time.Hour))) {
-		return nil
-	}
-	return []plan.Action{plan.Operate{System: volumetasks.System, Operation: run, Reason: "plans name the sizes", NoEvent: true}}
 }

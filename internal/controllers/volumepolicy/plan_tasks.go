@@ -10,12 +10,7 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
-	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -25,26 +20,23 @@ func (p *planner) wanted(c *claim, action storagev1.Action) bool {
 	if action == storagev1.Move {
 		return p.leaves(c)
 	}
-	if c.deadline.IsZero() || action != storagev1.Backup {
+	if c.deadline.IsZero() || c.note.Missing || action != storagev1.Backup {
 		return false
 	}
-	// With another name, the backups do not begin together with the snapshots of etcd.
-	other := &metav1.ObjectMeta{Namespace: p.Cluster.Namespace, Name: p.Cluster.Name + "/volumes"}
 	return c.note.Saved.IsZero() || c.note.Saved.After(p.Now.Add(time.Hour)) || len(p.failures(c, action)) > 0 ||
-		p.due(snapshots.NextSlot(etcdv1.Schedule{Every: p.Policy.Backups.Schedule.Every}, other, c.note.Saved))
+		p.due(nextSlot(p.Policy.Backups.Schedule, p.Cluster, c.note.Saved))
 }
 
-// createTask passes over a task that cannot begin, so that it delays no other claim.
+// createTask passes over the claims that have a task already, so one that cannot begin or end delays no other.
 func (p *planner) createTask(action storagev1.Action) []plan.Action {
-	open := slices.DeleteFunc(slices.Clone(p.tasks), func(t task) bool { return t.Spec.Action != action || t.Step.Ended() })
-	for _, t := range open {
-		if t.byPolicy() && (t.Step != volumetasks.Checking || !t.Status.Blocked && !p.due(lifecycle.Created(t).Add(5*time.Minute))) {
-			return nil
-		}
+	if !p.turnIsFree(action) {
+		return nil
 	}
+	open := slices.DeleteFunc(slices.Clone(p.tasks), func(t task) bool { return t.Spec.Action != action || t.Step.Ended() })
 	// The claim that has waited longest is first, in case the schedule is too tight for all.
 	for _, c := range slices.SortedStableFunc(slices.Values(p.claims), p.compareTurns) {
-		if c.volume == "" || !p.wanted(c, action) || slices.ContainsFunc(open, func(t task) bool { return t.covers(c.name) }) || !p.mayRetry(c, action) {
+		if c.volume == "" || !p.wanted(c, action) || slices.ContainsFunc(open, func(t task) bool { return t.covers(c.name) }) || !p.mayRetry(c, action) ||
+			p.stopsPods(c, action) && !p.mayStopMore() {
 			continue
 		}
 		next := volumetasks.New(p.Cluster, volumetasks.ByPolicy, storagev1.VolumeTaskSpec{Claim: c.name, Action: action})
@@ -61,33 +53,42 @@ func (p *planner) compareTurns(a, b *claim) int {
 	return cmp.Or(cmp.Compare(len(p.failures(a, storagev1.Backup)), len(p.failures(b, storagev1.Backup))), a.note.Saved.Compare(b.note.Saved))
 }
 
-// mayRetry pauses longer if the last attempt has stopped the application.
+// mayRetry pauses longer if the last attempt has interrupted the application, but not beyond the time of day that the user has chosen.
 func (p *planner) mayRetry(c *claim, action storagev1.Action) bool {
 	failed := p.failures(c, action)
 	if len(failed) == 0 {
 		return true
 	}
 	last, pause, longest := failed[len(failed)-1], 30*time.Second, taskLifetime-5*time.Minute
-	if !last.Stopped.IsZero() {
-		pause, longest = 5*time.Minute, 24*time.Hour
+	if last.interrupted() {
+		pause, longest = 5*time.Minute, day
 	}
-	return p.due(last.Since.Add(min(pause<<min(2*len(failed)-2, 10), longest)))
+	next := last.Since.Add(min(pause<<min(2*len(failed)-2, 10), longest))
+	if action == storagev1.Backup && p.Policy.Backups.Schedule.At != "" {
+		daily := p.Policy.Backups.Schedule
+		daily.Every = "1d"
+		next = plan.Earliest(next, nextSlot(daily, p.Cluster, last.Since))
+	}
+	return p.due(next)
 }
 
-// delaysRetry is true for the last failures that have stopped an application in vain.
+// delaysRetry is true for the last failures that have interrupted an application in vain.
 func (p *planner) delaysRetry(t task) bool {
-	return !t.Stopped.IsZero() && slices.ContainsFunc(p.claims, func(c *claim) bool {
+	return t.interrupted() && slices.ContainsFunc(p.claims, func(c *claim) bool {
 		failed := p.failures(c, t.Spec.Action)
 		return slices.ContainsFunc(failed[max(0, len(failed)-6):], func(other task) bool { return other.UID == t.UID }) && p.wanted(c, t.Spec.Action)
 	})
 }
 
-// deleteTasks keeps the tasks from manifests, which would be applied and run again.
+// deleteTasks keeps the tasks from manifests, which would be applied and run again, and those that report Pods which are not ready.
 func (p *planner) deleteTasks() (actions []plan.Action) {
 	for _, t := range p.tasks {
 		needed := slices.ContainsFunc(p.claims, func(c *claim) bool { return c.name == t.Spec.Claim && p.wanted(c, t.Spec.Action) })
-		if t.DeletionTimestamp == nil && (t.byPolicy() && t.Step == volumetasks.Checking && !needed ||
-			t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime)) && !p.delaysRetry(t)) {
+		if stopped := t.stoppedPods(); t.DeletionTimestamp != nil || stopped != nil && stopped.Reason == storagev1.PodsNotReadyReason {
+			continue
+		}
+		if t.byPolicy() && t.Step == volumetasks.Checking && !needed ||
+			t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime)) && !p.delaysRetry(t) {
 			actions = append(actions, plan.Delete{
 				Ref: plan.RefTo(volumetasks.TaskKind, t), ResourceVersion: t.ResourceVersion, Takes: plan.Nothing, Reason: "it has no work left", NoEvent: true,
 			})

@@ -8,11 +8,12 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -35,12 +36,26 @@ func (t task) covers(claim string) bool {
 
 func (t task) byPolicy() bool { return t.Labels[volumetasks.CreatorLabel] == volumetasks.ByPolicy }
 
+// interrupted reports whether a task has stopped or paused an application. A pause follows the first pass, which leaves a figure.
+func (t task) interrupted() bool {
+	return !t.Stopped.IsZero() || t.Consistency == storagev1.ConsistencyFreeze && len(t.Figures) > 0
+}
+
+// stoppedPods returns the condition PodsStopped; nil unless it is true.
+func (t task) stoppedPods() *metav1.Condition {
+	if c := conditions.Find(t.Status.GetConditions(), storagev1.PodsStoppedCondition); c != nil && c.Status == metav1.ConditionTrue {
+		return c
+	}
+	return nil
+}
+
 // claim is a claim with a folder on a Machine. During a move it has two.
 type claim struct {
 	name    string
 	machine *clusterv1.Machine
 	// volume is empty if the Machine has only a copy.
-	volume string
+	volume   string
+	switched time.Time
 	// copy is one of its other volumes there.
 	copy string
 	note volumes.Note
@@ -66,12 +81,17 @@ func newState(snapshot Snapshot) *state {
 			s.add(machine, volume)
 		}
 	}
+	searched := s.Search.Inputs == s.nextSearch().Inputs
 	for _, c := range s.claims {
 		own, found := volumes.NotesOf(c.machine).Claims[c.name]
 		if c.note = own; !found {
 			c.note = noted[c.name]
+			c.note.Missing = false // that was another disk
 		}
 		s.updateNote(c)
+		if now, found := s.Search.Usage[c.volume]; searched && found || c.volume == "" {
+			c.note.Missing = now.Missing
+		}
 	}
 	return s
 }
@@ -85,7 +105,7 @@ func (s *state) add(machine *clusterv1.Machine, volume volumes.Volume) {
 		s.claims = append(s.claims, &claim{name: volume.Claim, machine: machine})
 	}
 	if volume.InUse() {
-		s.claims[len(s.claims)-1].volume = volume.Name
+		s.claims[len(s.claims)-1].volume, s.claims[len(s.claims)-1].switched = volume.Name, volume.Switched
 	} else {
 		s.claims[len(s.claims)-1].copy = volume.Name
 	}
@@ -96,12 +116,13 @@ func (s *state) updateNote(c *claim) {
 		c.note = volumes.Note{Volume: c.volume}
 	}
 	// A size that has changed by less than a tenth causes no write.
-	if now, found := s.Survey.Usage[c.name]; found && (now.Pods != c.note.Pods || max(now.Bytes-c.note.Bytes, c.note.Bytes-now.Bytes) > c.note.Bytes/10) {
-		c.note.Usage = now
+	if now, found := s.Survey.Usage[c.volume]; found && (now.Pods != c.note.Pods || max(now.Bytes-c.note.Bytes, c.note.Bytes-now.Bytes) > c.note.Bytes/10) {
+		c.note.Bytes, c.note.Pods = now.Bytes, now.Pods
 	}
 	for _, t := range s.tasks {
 		for _, v := range t.Volumes {
-			if t.Step == volumetasks.Succeeded && v.Backup != "" && v.Old.Name == c.note.Volume && (t.Saved.After(c.note.Saved) || c.note.Saved.After(s.Now)) {
+			if t.Spec.Action == storagev1.Backup && t.Step == volumetasks.Succeeded && v.Backup != "" && v.Old.Name == c.note.Volume &&
+				(t.Saved.After(c.note.Saved) || c.note.Saved.After(s.Now)) {
 				c.note.Backup, c.note.Saved = fmt.Sprintf("%.8s", v.Backup), t.Saved
 			}
 		}
@@ -111,7 +132,7 @@ func (s *state) updateNote(c *claim) {
 		return
 	}
 	c.note.Since = cmp.Or(c.note.Since, s.Now.UTC().Truncate(time.Second))
-	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * snapshots.Interval(etcdv1.Schedule{Every: s.Policy.Backups.Schedule.Every}))
+	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * intervalOf(s.Policy.Backups.Schedule))
 }
 
 // oldest returns the claim with the first deadline; nil without scheduled backups.

@@ -15,6 +15,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -26,7 +27,8 @@ type Status struct {
 
 func ownConditions(cluster *clusterv1.Cluster) (own []metav1.Condition) {
 	for _, c := range cluster.Status.Conditions {
-		if c.Type == storagev1.VolumeBackupsCurrentCondition || c.Type == storagev1.VolumeTasksProgressingCondition {
+		if c.Type == storagev1.VolumeBackupsCurrentCondition || c.Type == storagev1.VolumeTasksProgressingCondition ||
+			c.Type == storagev1.VolumesAvailableCondition {
 			own = append(own, c)
 		}
 	}
@@ -48,7 +50,7 @@ func (p *planner) status() Status {
 	if problem := p.blockedTask(); problem != "" {
 		wanted = append(wanted, conditions.False(storagev1.VolumeTasksProgressingCondition, storagev1.VolumeTaskBlockedReason, problem))
 	}
-	return Status{Conditions: conditions.Update(p.Cluster.Status.Conditions, p.Cluster.Generation, p.Now, wanted...)}
+	return Status{Conditions: append(conditions.Update(p.Cluster.Status.Conditions, p.Cluster.Generation, p.Now, wanted...), p.availability()...)}
 }
 
 func (t task) describe(state, cause string) string {
@@ -61,7 +63,8 @@ func (p *planner) blockedTask() string {
 		return (!volumetasks.HasAgent(&m) || !volumes.Answers(&m)) && !p.due(lifecycle.Created(&m).Add(10*time.Minute))
 	})
 	for _, t := range p.tasks {
-		if t.Status.Blocked && (t.Step != volumetasks.Checking || t.Spec.Action != storagev1.Backup && !joining && p.due(lifecycle.Created(t).Add(30*time.Second))) {
+		changes := t.Spec.Action == storagev1.Move || t.Spec.Action == storagev1.Restore
+		if t.Status.Blocked && (t.Step != volumetasks.Checking || changes && !joining && p.due(lifecycle.Created(t).Add(30*time.Second))) {
 			return t.describe("is blocked", t.Status.Message)
 		}
 	}
@@ -82,15 +85,18 @@ func (p *planner) blockedTask() string {
 // backupsCondition states a time instead of an age, which would need a write each minute.
 func (p *planner) backupsCondition() metav1.Condition {
 	const name = storagev1.VolumeBackupsCurrentCondition
-	oldest := p.oldest()
+	oldest, zone := p.oldest(), p.Policy.Backups.Schedule.TimeZone
 	switch problem := p.backupProblem(); {
 	case problem != "":
 		return conditions.False(name, storagev1.VolumeBackupFailedReason, problem)
-	case oldest == nil:
-		return conditions.True(name, storagev1.VolumesSavedReason, "No volume needs a backup")
-	case p.due(oldest.deadline):
+	case oldest != nil && p.due(oldest.deadline):
 		return conditions.False(name, storagev1.VolumeBackupOverdueReason,
 			fmt.Sprintf("The claim %s has had no backup since %s", oldest.name, cmp.Or(oldest.note.Saved, oldest.note.Since).Format(time.RFC3339)))
+	case windows.Zone(zone) == nil:
+		return conditions.False(name, volumetasks.UnknownTimeZoneReason,
+			fmt.Sprintf("The timeZone %q of the VolumePolicy is unknown, so the backups follow UTC; write a name such as Europe/Berlin", zone))
+	case oldest == nil:
+		return conditions.True(name, storagev1.VolumesSavedReason, "No volume needs a backup")
 	}
 	for _, c := range p.claims {
 		if !c.deadline.IsZero() && c.note.Backup == "" {

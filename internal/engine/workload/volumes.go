@@ -3,7 +3,9 @@
 package workload
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,12 +16,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 const hostIndex = "host"
 
-var _ engine.VolumeWatcher = (*Connections)(nil)
+var (
+	_ engine.VolumeWatcher   = (*Connections)(nil)
+	_ engine.StrandedVolumes = (*Connections)(nil)
+)
 
 // volumeCache has the PersistentVolumes of a link, as cachedVolumes.
 type volumeCache struct {
@@ -41,6 +47,41 @@ func (c *Connections) LocalVolumes(cluster engine.Key, host string) (list []volu
 	if err != nil {
 		return nil, false
 	}
+	c.watchVolumes(cluster, link)
+	return link.volumes.onHost(host)
+}
+
+// StrandedVolumes implements engine.StrandedVolumes.
+func (c *Connections) StrandedVolumes(cluster engine.Key) (byHost map[string][]volumes.Volume, known bool) {
+	link, err := c.connection(cluster).currentLink()
+	if err != nil {
+		return nil, false
+	}
+	if c.watchVolumes(cluster, link); link.volumes.informer == nil || !link.volumes.informer.HasSynced() {
+		return nil, false
+	}
+	byHost = map[string][]volumes.Volume{}
+	for _, object := range link.volumes.store.List() {
+		if cached := object.(*cachedVolume); cached.host != "" && cached.volume.InUse() {
+			byHost[cached.host] = append(byHost[cached.host], cached.volume)
+		}
+	}
+	nodes := &corev1.NodeList{}
+	if len(byHost) > 0 && link.nodes.List(link.running, nodes, client.UnsafeDisableDeepCopy) != nil {
+		return nil, false
+	}
+	for i := range nodes.Items {
+		if node := &nodes.Items[i]; conditions.NodeReady(node) {
+			delete(byHost, cmp.Or(node.Labels[corev1.LabelHostname], node.Name))
+		}
+	}
+	for _, list := range byHost {
+		slices.SortFunc(list, func(a, b volumes.Volume) int { return cmp.Compare(a.Claim, b.Claim) })
+	}
+	return byHost, true
+}
+
+func (c *Connections) watchVolumes(cluster engine.Key, link *link) {
 	link.volumes.start.Do(func() {
 		core, err := coreclient.NewForConfigAndClient(link.config, link.httpClient)
 		if err != nil {
@@ -52,7 +93,6 @@ func (c *Connections) LocalVolumes(cluster engine.Key, host string) (list []volu
 			c.events.publish(engine.WorkloadEvent{Cluster: cluster, Node: link.nodeOfHost(host)})
 		})
 	})
-	return link.volumes.onHost(host)
 }
 
 // nodeOfHost returns nil if no Node has the name of the host. The event then reaches all Machines.

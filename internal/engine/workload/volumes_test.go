@@ -38,6 +38,9 @@ func checkVolumes(t *testing.T, c *Connections, writes client.Client, events <-c
 	err := writes.Create(t.Context(), volume)
 	c.LocalVolumes(demo, "a") // starts the watch
 	await("[shop/data]", err)
+	if stranded, known := c.StrandedVolumes(demo); !known || fmt.Sprint(stranded) != "map[a:[shop/data]]" {
+		t.Errorf("without a Node, the stranded volumes are %v (known: %t)", stranded, known)
+	}
 	volume.Status.Phase = corev1.VolumeReleased
 	await("[pv (retained from shop/data)]", writes.Status().Update(t.Context(), volume))
 	volume.Finalizers = nil

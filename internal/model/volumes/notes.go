@@ -18,7 +18,7 @@ import (
 
 const (
 	// NotesAnnotation on a Machine states whether its volumes may move, and their sizes, Pods and last backups, as JSON. The controllers write it
-	// while a VolumePolicy applies.
+	// while a VolumePolicy applies, or a folder is missing.
 	NotesAnnotation = "storage.slipway.dev/volumes"
 	// MovingReason is the reason of a deleted Machine that waits for the moves of its volumes.
 	MovingReason = "MovingVolumes"

@@ -73,7 +73,7 @@ func Of(policies []maintenancev1.MaintenancePolicy, cluster metav1.Object, now t
 		gate.Closed, gate.Opens, gate.Closes = false, time.Time{}, until
 	}
 	gate.OverriddenUntil, gate.Recheck = until, until
-	gate.Message = "an override allows planned work until " + format(until, cmp.Or(zoneOf(selecting[0].Spec.TimeZone), time.UTC))
+	gate.Message = "an override allows planned work until " + format(until, cmp.Or(Zone(selecting[0].Spec.TimeZone), time.UTC))
 	return gate
 }
 

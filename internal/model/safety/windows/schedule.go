@@ -41,7 +41,7 @@ func Validate(policy *maintenancev1.MaintenancePolicy) error {
 }
 
 func parse(spec *maintenancev1.MaintenancePolicySpec) (schedule, error) {
-	s := schedule{zone: zoneOf(spec.TimeZone)}
+	s := schedule{zone: Zone(spec.TimeZone)}
 	if s.zone == nil {
 		return s, fmt.Errorf("spec.timeZone %q is unknown; set a name such as Europe/Berlin or UTC", spec.TimeZone)
 	}
@@ -93,8 +93,8 @@ var (
 	zones    sync.Map
 )
 
-// zoneOf returns nil for an unknown name, and for Local, which differs between the controllers and the commands.
-func zoneOf(name string) *time.Location {
+// Zone returns nil for an unknown name, and for Local, which differs between the controllers and the commands.
+func Zone(name string) *time.Location {
 	name = cmp.Or(name, "UTC")
 	if zone, known := zones.Load(name); known {
 		return zone.(*time.Location)

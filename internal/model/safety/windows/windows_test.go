@@ -88,7 +88,7 @@ func TestGate(t *testing.T) {
 // oracle lists each minute of the week that a window covers, and looks up the text that a clock shows.
 func oracle(stated spec) func(time.Time) bool {
 	const layout = "Monday 15:04"
-	minutes, zone := map[string]bool{}, zoneOf(stated.TimeZone)
+	minutes, zone := map[string]bool{}, Zone(stated.TimeZone)
 	for _, w := range stated.Windows {
 		for date := range 7 {
 			at := utc(fmt.Sprintf("2026-06-0%d %s", date+1, w.Start))

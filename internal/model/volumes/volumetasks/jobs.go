@@ -36,7 +36,7 @@ const (
 	// Drill and Prune are all the work of the actions with these names.
 	Drill Verb = "run the drill"
 	Prune Verb = "apply the retention"
-	// Survey finds the sizes and the Pods of all volumes on the Machines.
+	// Survey finds the missing folders of the volumes on the Machines, and for the action Move also the sizes and the Pods.
 	Survey Verb = "survey the volumes"
 	Cancel Verb = "cancel the job"
 )
@@ -96,7 +96,7 @@ type Result struct {
 	// Figures are phrases for the summary of the task, such as "writes paused for 1.2s".
 	Figures []string
 	Warning string
-	// Usage is by claim.
+	// Usage is by the name of the PersistentVolume.
 	Usage map[string]volumes.Usage
 }
 

@@ -18,6 +18,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
+// UnknownTimeZoneReason means that the schedule of a VolumePolicy names no known zone, so that its backups follow UTC.
+const UnknownTimeZoneReason = "UnknownTimeZone"
+
 // KeyEntry is the entry of the Secret KeyName with the password of a cluster's repositories.
 const KeyEntry = "password"
 

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumepolicy
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+)
+
+// searchInterval is the pause between two searches for the folders while nothing happens.
+const searchInterval = 2 * time.Minute
+
+// searchOwner differs from the owner of the survey of sizes, so that no search waits for a walk through large volumes.
+func searchOwner(cluster *clusterv1.Cluster) plan.Ref {
+	owner := plan.RefTo(kind, cluster)
+	owner.UID += "/folders"
+	return owner
+}
+
+func reachable(c *claim) bool {
+	return c.volume != "" && volumetasks.HasAgent(c.machine) && volumes.Answers(c.machine)
+}
+
+// survey keeps the sizes current for slipway plan. A slow one is repeated less often.
+func (p *planner) survey() []plan.Action {
+	spec := storagev1.VolumeTaskSpec{ClusterName: p.Cluster.Name, Action: storagev1.Move}
+	run := volumetasks.Run{Owner: plan.RefTo(kind, p.Cluster), Verb: volumetasks.Survey, Spec: spec}
+	for _, c := range p.claims {
+		if p.Policy.MoveWithRollouts && reachable(c) {
+			run.Machines, run.Inputs = slices.Compact(append(run.Machines, c.machine.Name)), run.Inputs+c.volume
+		}
+	}
+	if run.Inputs == "" || p.Survey.Running || slices.ContainsFunc(p.tasks, func(t task) bool { return t.Step != volumetasks.Checking && !t.Step.Ended() }) ||
+		p.Survey.Inputs == run.Inputs && !p.due(p.Survey.Ended.Add(min(max(200*p.Survey.Took, 2*time.Minute), time.Hour))) {
+		return nil
+	}
+	return []plan.Action{plan.Operate{System: volumetasks.System, Operation: run, Reason: "plans name the sizes", NoEvent: true}}
+}
+
+// nextSearch has other inputs after each event that can take a folder away or bring one: a boot, a Node that returns, a switch to another
+// folder, and a restore of etcd, which interrupts the connection. A new volume is none, because it has just got its folder.
+func (s *state) nextSearch() volumetasks.Run {
+	run := volumetasks.Run{Owner: searchOwner(s.Cluster), Verb: volumetasks.Survey, Spec: storagev1.VolumeTaskSpec{ClusterName: s.Cluster.Name}}
+	run.Inputs = fmt.Sprint(s.ConnectedSince.UnixMilli())
+	for _, c := range s.claims {
+		if !reachable(c) {
+			continue
+		}
+		if !slices.Contains(run.Machines, c.machine.Name) {
+			run.Machines, run.Inputs = append(run.Machines, c.machine.Name), fmt.Sprint(run.Inputs, " ", c.machine.Name, " ", bootOf(c.machine))
+		}
+		if !c.switched.IsZero() {
+			run.Inputs += fmt.Sprint(" ", c.switched.Unix())
+		}
+	}
+	return run
+}
+
+// bootOf changes when a machine has started again, or has become ready.
+func bootOf(machine *clusterv1.Machine) (text string) {
+	if info := machine.Status.NodeInfo; info != nil {
+		text = info.BootID + info.MachineID
+	}
+	for _, name := range []string{clusterv1.NodeReadyCondition, clusterv1.ReadyCondition} {
+		if c := conditions.Find(machine.Status.Conditions, name); c != nil {
+			text += fmt.Sprint(c.Status, c.LastTransitionTime.Unix())
+		}
+	}
+	return text
+}
+
+// searchFolders needs no policy.
+func (p *planner) searchFolders() []plan.Action {
+	run := p.nextSearch()
+	if len(run.Machines) == 0 || p.ConnectedSince.IsZero() || p.Search.Running || p.Search.Inputs == run.Inputs && !p.due(p.Search.Ended.Add(p.searchPause())) {
+		return nil
+	}
+	return []plan.Action{plan.Operate{System: volumetasks.System, Operation: run, Reason: "a disk may be missing", NoEvent: true}}
+}
+
+// searchPause is short while a user may be mounting a disk, and while a machine that has just started does not answer yet.
+func (p *planner) searchPause() time.Duration {
+	pause := searchInterval
+	for _, c := range p.claims {
+		if c.note.Missing {
+			pause = min(pause, 15*time.Second)
+		}
+		if node := conditions.Find(c.machine.Status.Conditions, clusterv1.NodeReadyCondition); node != nil && p.Search.Err != "" {
+			pause = min(pause, max(p.Search.Ended.Sub(node.LastTransitionTime.Time)/2, 5*time.Second))
+		}
+	}
+	return pause
+}
