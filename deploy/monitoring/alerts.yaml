@@ -83,7 +83,7 @@ groups:
     for: 2m
     labels: {severity: critical}
     annotations:
-      summary: A machine, host, etcd member or add-on of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has failed.
+      summary: A machine, host, etcd member, volume or add-on of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has failed.
       command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
   - alert: SlipwayClusterBlocked
     expr: |-

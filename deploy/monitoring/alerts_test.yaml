@@ -305,7 +305,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: team, cluster: a}
       exp_annotations:
-        summary: A machine, host, etcd member or add-on of cluster team/a has failed.
+        summary: A machine, host, etcd member, volume or add-on of cluster team/a has failed.
         command: slipway why cluster/a -n team
   - {alertname: SlipwayClusterDegraded, eval_time: 12m}
 - name: the level blocked alerts across a gap and a new reason, and ends with its cause

@@ -81,13 +81,18 @@ func (a analysis) withAddons(start clustertree.Object, chain Chain) Chain {
 	if len(problems) == 0 {
 		return chain
 	}
+	return a.insteadOf(start, chain, problems[0], staysDown(problems[0].Condition))
+}
+
+// insteadOf makes a problem that no owner waits for the root cause, if there is no other, or if it is lasting and no other needs action.
+func (a analysis) insteadOf(start clustertree.Object, chain Chain, problem Problem, lasting bool) Chain {
 	others := chain.AlsoNotReady
-	if len(chain.Problems)+len(others) > 0 && (!staysDown(problems[0].Condition) || withoutEtcd(start) != nil ||
+	if len(chain.Problems)+len(others) > 0 && (!lasting || withoutEtcd(start) != nil ||
 		slices.ContainsFunc(a.children(start), a.needsActionBelow) || slices.ContainsFunc(chain.Problems, func(p Problem) bool { return p.NeedsAction })) {
 		return chain
 	}
 	if last := len(chain.Problems) - 1; last > 0 {
 		others = append([]string{chain.Problems[last].String()}, others...)
 	}
-	return Chain{Problems: problems[:1], AlsoNotReady: others}
+	return Chain{Problems: []Problem{problem}, AlsoNotReady: others}
 }

@@ -71,7 +71,7 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 	add := func(level Level, problems ...Problem) {
 		for _, p := range problems {
 			if key := p.String() + " " + p.Condition.Type; seen[key] == 0 && seen[p.Condition.Type] < maxAlike {
-				list, seen[key] = append(list, Finding{Problem: p, Level: level}), 1
+				list, seen[key] = append(list, Finding{Problem: p, Level: level, PlannedUntil: ordinaryOutageUntil(p.Condition)}), 1
 				seen[p.Condition.Type]++
 			}
 		}
@@ -119,7 +119,7 @@ func (a analysis) levelOf(root Problem) Level {
 	switch {
 	case c.Type == clusterv1.PausedCondition:
 		return Blocked
-	case a.isOutage(c), FailedMachine(a.Tree, root) != nil:
+	case a.isOutage(c), c.Type == storagev1.VolumesAvailableCondition, FailedMachine(a.Tree, root) != nil:
 		return Failed
 	case root.NeedsAction:
 		return Blocked
@@ -150,6 +150,9 @@ func (a analysis) failures(root Problem) (list []Problem) {
 		if a.isOutage(c) {
 			list = append(list, Problem{Object: cluster, Condition: c, NeedsAction: c.Type != clusterv1.RemoteConnectionProbeCondition})
 		}
+	}
+	if unavailable := a.unavailableVolumes(); unavailable != nil {
+		list = append(list, *unavailable)
 	}
 	var reported *clusterv1.Machine
 	if root.Object.Object != nil {

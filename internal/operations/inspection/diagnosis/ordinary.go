@@ -34,6 +34,9 @@ var troubleWords = regexp.MustCompile(`(?i)\b(blocked|cannot|fail(s|ed|ing)|refu
 // be ready, or be starting, stopping or in an update.
 func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 	c := root.Condition
+	if until := ordinaryOutageUntil(c); !until.IsZero() {
+		return until
+	}
 	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
 	if !usual || root.IsHeld() || root.NeedsAction || root.Replacement != nil ||
 		troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil {

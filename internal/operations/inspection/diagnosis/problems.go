@@ -237,7 +237,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 			abnormal = needsAction
 		}
 		switch problem := (Problem{Object: object, Condition: condition, NeedsAction: needsAction, Replacement: replacement}); {
-		case !abnormal, IsAboutAddons(condition):
+		case !abnormal, IsAboutAddons(condition), condition.Type == storagev1.VolumesAvailableCondition:
 		case summaryConditions[condition.Type]:
 			// The summarized condition needs the action, except that nothing else reports the problems of a provider.
 			problem.NeedsAction = needsAction && slices.Contains(providerReasons, condition.Reason)

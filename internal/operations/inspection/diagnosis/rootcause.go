@@ -35,7 +35,7 @@ type Chain struct {
 func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	a := analysis{tree}
 	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
-		return a.current(start, a.withPreparation(a.withAddons(start, a.follow(start))))
+		return a.current(start, a.withPreparation(a.withVolumes(start, a.withAddons(start, a.follow(start)))))
 	}
 	return a.current(start, a.follow(start))
 }

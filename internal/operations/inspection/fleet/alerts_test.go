@@ -23,6 +23,7 @@ var alerting = map[diagnosis.Level][]string{
 		"Machine/a Ready False NotReady", "Machine/a NodeReady Unknown NodeReadyUnknown", "Machine/a PartsHealthy False EtcdMemberDamaged",
 		"Machine/a EtcdMemberHealthy False NotHealthy", "Machine/a EtcdPodHealthy False Failed", "Machine/a APIServerPodHealthy False DoesNotExist",
 		"Machine/a SchedulerPodHealthy False Failed", "Machine/a ControllerManagerPodHealthy False Provisioning",
+		"Cluster/demo VolumesAvailable False FolderMissing", "Cluster/demo VolumesAvailable False PodsStopped",
 	},
 	diagnosis.Blocked: {
 		"Cluster/demo TopologyReconciled False ReconcileFailed", "Cluster/demo RotatingAuthorities True RotationBlocked",
@@ -58,6 +59,7 @@ var withoutAlert = map[string]string{
 	"SlipwayDeletionSlow and SlipwayMachineNotReady report it":                     "Deleting",
 	"HostHealthy reports a Host in use, and a spare may be off on purpose":         "Reachable",
 	"a class, a policy or an extension alerts through the clusters that it blocks": "Valid VariablesReady RefVersionsUpToDate Discovered Patched",
+	"their Cluster reports on VolumeTasks":                                         "Succeeded PodsStopped",
 	"they show a choice of the user":                                               "Open SafeDefaults NodeKubeadmLabelsAndTaintsSet",
 }
 

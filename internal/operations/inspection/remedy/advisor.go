@@ -12,6 +12,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -126,6 +127,8 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("the machines continue when the programs exist; for a network without their sources, see docs/guides/air-gap.md")}
 	case cause.Condition.Type == podadmission.Condition:
 		return a.forWebhook(cause)
+	case cause.Condition.Reason == storagev1.FolderMissingReason:
+		return forMissingFolders(cause)
 	case cause.Condition.Type == hosts.BundleCondition:
 		return a.forHostMachine(cause)
 	}

@@ -98,7 +98,7 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	}
 	for _, found := range diagnosis.Findings(a.Tree, start) {
 		c := found.Condition
-		e.Findings = append(e.Findings, Finding{found.String(), c.Type, c.Reason, c.Message, found.NeedsAction, found.Level == diagnosis.Failed})
+		e.Findings = append(e.Findings, Finding{found.String(), c.Type, c.Reason, c.Message, found.NeedsAction, found.LevelAt(time.Now()) == diagnosis.Failed})
 		if !found.Root {
 			next := a.forWarning(found)
 			e.Warnings, e.Commands = append(e.Warnings, explainedCause{found.String(), c, next}), append(e.Commands, commandsIn(next)...)
@@ -108,12 +108,14 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 }
 
 // forWarning offers no step that loses data, because the root cause may explain the finding. Most warnings have their remedy in the message.
+// The restore of missing folders overwrites nothing.
 func (a Advisor) forWarning(found diagnosis.Finding) []Suggestion {
 	if !found.NeedsAction || found.Level == diagnosis.Warning && found.Kind != hostsv1.HostMachineKind {
 		return nil
 	}
 	steps := a.Suggest(found.Problem)
-	if at := slices.IndexFunc(steps, func(s Suggestion) bool { return s.Command && EffectOf(s.Text) == LosesData }); at >= 0 {
+	if at := slices.IndexFunc(steps, func(s Suggestion) bool { return s.Command && EffectOf(s.Text) == LosesData }); at >= 0 &&
+		found.Condition.Reason != storagev1.FolderMissingReason {
 		steps = withoutIntroduction(steps[:at])
 	}
 	return steps

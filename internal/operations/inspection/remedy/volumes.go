@@ -5,6 +5,7 @@ package remedy
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -28,7 +30,7 @@ import (
 // forVolumes comes before all advice to delete a Machine, which would wait too, and could not be taken back.
 func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 	if c := cause.Condition; c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition ||
-		c.Reason == volumes.MovingReason {
+		c.Type == storagev1.VolumesAvailableCondition || c.Reason == volumes.MovingReason {
 		return []Suggestion{advice("see the progress and the problems of the tasks:"),
 			run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
 	}
@@ -50,6 +52,18 @@ func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 	}
 	steps = append(steps, a.moves(machine)...)
 	return append(steps, advice("if you do not need the data of Machine "+machine.Name+", or have a copy:"), discard(machine))
+}
+
+// forMissingFolders puts the disk first, because a restore loses the writes since the backup.
+func forMissingFolders(cause diagnosis.Problem) []Suggestion {
+	namespace := operations.NamespaceFlag(cause.GetNamespace())
+	steps := []Suggestion{advice("if the data is on a disk that is not mounted, mount that at " + protocol.VolumeFolder + "; the Pods then start by themselves")}
+	if conditions.Find(cause.Conditions, storagev1.VolumeBackupsCurrentCondition) == nil {
+		return append(steps, advice("if it is lost, apply the VolumePolicy of its backups, and ask again; without backups, delete the claims:"),
+			run("slipway volume list %s%s", cause.GetName(), namespace))
+	}
+	return append(steps, advice("if it is lost, restore the newest backups; later writes are lost:"),
+		run("slipway volume restore --missing --cluster %s%s", cause.GetName(), namespace))
 }
 
 // maxOffered limits the commands for the claims of one Machine.
@@ -85,17 +99,40 @@ func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Sugg
 		return steps
 	}
 	var offers []Suggestion
-	for _, volume := range volumes.Guarded(machine) {
-		if note := volumes.NotesOf(machine).Claims[volume.Claim]; volume.InUse() && note.Backup != "" && len(offers) < 2*maxOffered {
-			command := volumetasks.Command("restore", machine.Namespace, machine.Spec.ClusterName, volume.Claim) + shell.Command(" --from %s --overwrite", note.Backup)
+	notes := volumes.NotesOf(machine).Claims
+	for _, group := range savedTogether(machine) {
+		first, flag := group[0].Claim, ""
+		if len(group) > 1 {
+			flag = " --together"
+		}
+		if len(offers) < 2*maxOffered {
+			command := volumetasks.Command("restore", machine.Namespace, machine.Spec.ClusterName, first) + shell.Command(" --from %s --overwrite", notes[first].Backup)
 			offers = append(offers, advice(fmt.Sprintf("if its disk is lost, restore %s from the newest backup, which is %s old; later writes are lost:",
-				volume.Claim, duration.HumanDuration(time.Since(note.Saved)))), Suggestion{Text: command, Command: true})
+				volumes.Names(group), duration.HumanDuration(time.Since(notes[first].Saved)))), Suggestion{Text: command + flag, Command: true})
 		}
 	}
 	if at := slices.Index(steps, discard(machine)); at >= 0 {
 		return slices.Insert(steps, len(withoutIntroduction(steps[:at])), offers...)
 	}
 	return append(steps, offers...)
+}
+
+// savedTogether groups the volumes with backups. One task gives all of its claims one time, to the millisecond.
+func savedTogether(machine *clusterv1.Machine) (groups [][]volumes.Volume) {
+	notes := volumes.NotesOf(machine).Claims
+	for _, volume := range volumes.Guarded(machine) {
+		if !volume.InUse() || notes[volume.Claim].Backup == "" {
+			continue
+		}
+		at := slices.IndexFunc(groups, func(group []volumes.Volume) bool {
+			return path.Dir(group[0].Claim) == path.Dir(volume.Claim) && notes[group[0].Claim].Saved.Equal(notes[volume.Claim].Saved)
+		})
+		if at < 0 {
+			at, groups = len(groups), append(groups, nil)
+		}
+		groups[at] = append(groups[at], volume)
+	}
+	return groups
 }
 
 func discard(machine *clusterv1.Machine) Suggestion {
