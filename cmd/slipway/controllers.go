@@ -210,8 +210,15 @@ func declarations() []engine.Declaration {
 	return declared
 }
 
-// runControllers runs every controller until the context ends.
-func runControllers(ctx context.Context, options cli.ControllerOptions) error {
+// runControllers runs every controller until the context ends, and until they have released the Pods that they have stopped.
+func runControllers(signal context.Context, options cli.ControllerOptions) error {
+	closing := &closer{}
+	ctx, cancel := closing.context(signal)
+	defer cancel()
+	return runUntilClosed(ctx, closing, options)
+}
+
+func runUntilClosed(ctx context.Context, closing *closer, options cli.ControllerOptions) error {
 	known, err := newScheme()
 	if err != nil {
 		return err
@@ -277,6 +284,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err != nil {
 		return err
 	}
+	closing.releaseVolumes(ctx, mgr, data, sharding, options)
 	return mgr.Start(ctx)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -18,7 +19,7 @@ func (t *tool) downCommand() *cobra.Command {
 		Use:   "down",
 		Short: "Stop the management cluster on this machine",
 		Long: `Stop the management cluster of slipway up. Its data remains, and clusters of containers keep running. To
-manage them again, run slipway up.
+manage them again, run slipway up. Pods that a move or a backup of a volume has stopped are released first.
 
 Clusters in memory stop too. The next slipway up restores their machines, but not the objects that you
 created in them.
@@ -34,6 +35,7 @@ A service slipway@USER stays stopped until systemctl start, or until the next bo
 
 func (t *tool) down(ctx context.Context, home string) error {
 	p := newProgress(t.err, t.now)
+	defer reportHeldClaims(ctx, p, home)()
 	p.start("Stopping the management cluster")
 	done, err := standalone.Down(ctx, home)
 	if err != nil {
@@ -48,6 +50,25 @@ func (t *tool) down(ctx context.Context, home string) error {
 		p.println("Note: %s", done.Note)
 	}
 	return nil
+}
+
+// reportHeldClaims names the claims that the controllers release before they end. The function that it returns names those that they have not.
+func reportHeldClaims(ctx context.Context, p *progress, home string) (after func()) {
+	contents, err := standalone.ReadContents(home)
+	if err != nil || !contents.Running {
+		return func() {}
+	}
+	held, _ := contents.HeldClaims(ctx) // a damaged management cluster must stop too
+	if len(held) == 0 {
+		return func() {}
+	}
+	p.println("%s", volumetasks.Releasing(held))
+	return func() {
+		contents.Running = false
+		if left, _ := contents.HeldClaims(ctx); len(left) > 0 {
+			p.println("%s", volumetasks.NotReleased(left))
+		}
+	}
 }
 
 func downDetail(done standalone.DownResult) string {

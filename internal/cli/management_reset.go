@@ -74,6 +74,7 @@ func (t *tool) reset(ctx context.Context, flags resetFlags) error {
 		}
 	}
 	p := newProgress(t.err, t.now)
+	reportHeldClaims(ctx, p, plan.Home) // nothing is left to read afterwards
 	if err := plan.Apply(ctx, p.start); err != nil {
 		p.failed()
 		return err

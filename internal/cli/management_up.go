@@ -340,11 +340,11 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		<-ctx.Done()
 		return nil
 	}
-	return t.runUpControllers(ctx, flags, m, log, ready)
+	return t.runUpControllers(ctx, flags, m, p, log, ready)
 }
 
 // runUpControllers runs the controllers until the context ends.
-func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalone.ManagementCluster, log logr.Logger, ready func()) error {
+func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalone.ManagementCluster, p *progress, log logr.Logger, ready func()) error {
 	if err := m.Report(phaseControllers, false, ""); err != nil {
 		return err
 	}
@@ -356,7 +356,7 @@ func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalon
 		Config: m.ControllersConfig(), ManagementID: m.ID(), EngineRecord: engine.RecordPath, Claims: engine.Claims, Place: engine.Place, DefaultNetwork: true, RunawayLimit: flags.runawayLimit,
 		CrashRecord: m.CrashRecordPath(), ImageStore: m.ImageStorePath(), InMemory: !Disabled(m.Disabled()).Has(PartMemory), Disabled: m.Disabled(),
 		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log, SecretMetadata: m.SecretMetadataConfig(),
-		Backups: &backups.Collector{Home: flags.home}, BuildCommand: machineimage.CommandFor,
+		Backups: &backups.Collector{Home: flags.home}, BuildCommand: machineimage.CommandFor, Terminal: func(text string) { p.println("%s", text) },
 		Ready: func() {
 			if err := m.Report(phaseControllers, true, ""); err != nil {
 				log.Error(err, "record readiness")

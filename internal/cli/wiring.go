@@ -107,6 +107,17 @@ type ControllerOptions struct {
 	// Ready is called once when all controllers run; may be nil.
 	Ready func()
 	Log   logr.Logger
+	// Terminal gets the few sentences for a user who does not see the Log; may be nil.
+	Terminal func(string)
+}
+
+// Say prints a sentence for the user, or else logs it.
+func (o ControllerOptions) Say(text string) {
+	if o.Terminal == nil {
+		o.Log.Info(text)
+		return
+	}
+	o.Terminal(text)
 }
 
 // Collectors returns the metrics that repeat the answers of slipway why and slipway status.
