@@ -11,7 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -37,23 +39,52 @@ func observeDisk(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	if !watches || !volumes.Applies(s.Cluster) || !addons.RunsPods(s.Machine.Spec.ProviderID) || restore.InProgress(s.Cluster) {
 		return
 	}
-	cluster, host := client.ObjectKeyFromObject(s.Cluster), cmp.Or(volumes.RecordOf(s.Machine).Host, s.Machine.Status.NodeRef.Name)
-	if node := s.Node.Value; node != nil {
-		host = cmp.Or(node.Labels[corev1.LabelHostname], node.Name)
-	}
-	switch {
-	case host == "":
+	switch hosts, err := hostsOf(ctx, reader, s); {
+	case err != nil:
+		s.Disk = Disk{Err: err.Error()}
+	case len(hosts) == 0:
 	case machines.Deleting(s.Machine) && (volumes.HasData(s.Machine) || addons.Selected(s.Cluster, addons.Storage) && keepsHost(newState(*s))):
-		if err := readDisk(ctx, reader.Workloads(), s, host); err != nil {
+		if err := readDisk(ctx, reader.Workloads(), s, hosts); err != nil {
 			s.Disk = Disk{Err: err.Error()}
 		}
 	default:
-		list, known := watcher.LocalVolumes(cluster, host)
-		s.Disk = Disk{Known: known, Record: volumes.Encode(host, list)}
+		var all []volumes.Volume
+		s.Disk.Known = true
+		for _, host := range hosts {
+			list, known := watcher.LocalVolumes(client.ObjectKeyFromObject(s.Cluster), host)
+			all, s.Disk.Known = append(all, list...), s.Disk.Known && known
+		}
+		s.Disk.Record = volumes.Encode(hosts[0], all)
 	}
 }
 
-func readDisk(ctx context.Context, workloads engine.Workloads, s *Snapshot, host string) error {
+// hostsOf returns the labels kubernetes.io/hostname of a Machine's volumes. The first one decides whose keys and backups the machine gets. A
+// kubelet may change that label, so the recorded one stays, and that of another Machine is ignored. The volumes of a later one are guarded too.
+func hostsOf(ctx context.Context, reader client.Reader, s *Snapshot) ([]string, error) {
+	first, node := volumes.RecordOf(s.Machine).Host, s.Node.Value
+	present := cmp.Or(first, s.Machine.Status.NodeRef.Name)
+	if node != nil {
+		present = cmp.Or(node.Labels[corev1.LabelHostname], node.Name)
+	}
+	if node != nil && present != cmp.Or(first, node.Name) {
+		list := &clusterv1.MachineList{}
+		if err := reader.List(ctx, list, client.InNamespace(s.Machine.Namespace), indexes.ForCluster(s.Cluster.Name), client.UnsafeDisableDeepCopy); err != nil {
+			return nil, fmt.Errorf("list Machines: %w", err)
+		}
+		if slices.ContainsFunc(list.Items, func(other clusterv1.Machine) bool {
+			return other.Name != s.Machine.Name && other.Spec.ClusterName == s.Cluster.Name &&
+				cmp.Or(volumes.RecordOf(&other).Host, other.Status.NodeRef.Name) == present
+		}) {
+			present = cmp.Or(first, node.Name)
+		}
+	}
+	if present == "" {
+		return nil, nil
+	}
+	return slices.Compact([]string{cmp.Or(first, present), present}), nil
+}
+
+func readDisk(ctx context.Context, workloads engine.Workloads, s *Snapshot, hosts []string) error {
 	workload, err := workloads.Reader(ctx, client.ObjectKeyFromObject(s.Cluster))
 	if err != nil {
 		return err
@@ -62,13 +93,17 @@ func readDisk(ctx context.Context, workloads engine.Workloads, s *Snapshot, host
 	if err := workload.List(ctx, list); err != nil {
 		return fmt.Errorf("list PersistentVolumes: %w", err)
 	}
-	s.Disk = Disk{Known: true, Record: volumes.Encode(host, volumes.OnHost(list.Items, host))}
+	var all []volumes.Volume
+	for _, host := range hosts {
+		all = append(all, volumes.OnHost(list.Items, host)...)
+	}
+	s.Disk = Disk{Known: true, Record: volumes.Encode(hosts[0], all)}
 	if newState(*s).hostMayExist {
 		return nil
 	}
 	for volume := range pointers(list.Items) {
 		described, _ := volumes.From(volume)
-		if described.Foreign || volume.DeletionTimestamp != nil || volumes.HostOf(volume) != host || !volumes.Discards(s.Machine, volume.Name) {
+		if described.Foreign || volume.DeletionTimestamp != nil || !slices.Contains(hosts, volumes.HostOf(volume)) || !volumes.Discards(s.Machine, volume.Name) {
 			continue
 		}
 		users, err := usersOf(ctx, workload, volume.Spec.ClaimRef)
