@@ -45,11 +45,11 @@ type Target struct {
 // timing has the limits of connections. Tests shorten them.
 type timing struct {
 	// dial limits a connection with its handshake. A connection asks for a sign of life after each keepalive, and ends after silence
-	// without any data, or after idle without a command.
-	dial, keepalive, silence, idle time.Duration
+	// without any data, or after idle without a command. pause follows the first refused connection.
+	dial, keepalive, silence, idle, pause time.Duration
 }
 
-var defaultTiming = timing{dial: 15 * time.Second, keepalive: 5 * time.Second, silence: 20 * time.Second, idle: 3 * time.Minute}
+var defaultTiming = timing{dial: 15 * time.Second, keepalive: 5 * time.Second, silence: 20 * time.Second, idle: 3 * time.Minute, pause: time.Second}
 
 // dialer opens a TCP connection, directly or through a jump host.
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
@@ -158,8 +158,8 @@ func unreachable(server Server, err error) *hosts.Problem {
 		return ofJump
 	case errors.As(err, &name):
 		message, remedy = "the name of %s cannot be resolved", "correct the address or the DNS record"
-	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, refusedOnWindows):
-		message, remedy = "%s refuses connections", "check the port, and that sshd runs"
+	case isRefusal(err):
+		message, remedy = "%s refuses connections", "check the port, that sshd runs, and that no rate limit applies, such as ufw limit"
 	case errors.As(err, &refused) && refused.Reason == ssh.Prohibited:
 		message, remedy = "sshd forbids the channel to %s", "check AllowTcpForwarding of the jump host, and its PermitOpen"
 	case errors.As(err, &common):

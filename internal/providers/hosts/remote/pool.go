@@ -26,6 +26,7 @@ type Pool struct {
 
 	mu          sync.Mutex
 	connections map[Target]*connection
+	pauses      pauses
 }
 
 // connection is open or being opened. alive, client and err are set when ready is closed.
@@ -44,7 +45,7 @@ type connection struct {
 // NewPool returns a Pool without connections.
 func NewPool() *Pool {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Pool{timing: defaultTiming, ctx: ctx, cancel: cancel, connections: map[Target]*connection{}}
+	return &Pool{timing: defaultTiming, ctx: ctx, cancel: cancel, connections: map[Target]*connection{}, pauses: pauses{byServer: map[string]pause{}}}
 }
 
 // Close closes all connections.
@@ -170,7 +171,7 @@ func (p *Pool) maintain(target Target, c *connection) {
 	dial, done, err := p.dialerFor(p.ctx, target)
 	if err == nil {
 		defer done()
-		c.client, err = p.timing.login(p.ctx, dial, target.Server)
+		c.client, err = p.timing.login(p.ctx, p.pauses.around(target, p.timing.pause, dial), target.Server)
 	}
 	if c.err = err; err != nil {
 		p.forget(target, c, false)
