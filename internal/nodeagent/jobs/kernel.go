@@ -9,7 +9,10 @@ import (
 	"log"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // modules are loaded at install and at boot. Pod networks with a bridge need br_netfilter. nf_conntrack is loaded early so that its
@@ -93,11 +96,48 @@ func (h *Host) prepareKernel(r *record, s settings) error {
 			log.Print(err)
 		}
 		h.recordSysctls(r, s)
-		if err := h.saveRecord(r); err != nil {
+		if err := h.raiseInotify(r); err != nil {
 			return err
 		}
 	}
 	return h.setSysctl(sysctl{"/proc/sys/net/ipv4/ip_forward", "1"})
+}
+
+// inotifyFile sorts before the files of administrators, who may want more.
+const inotifyFile = "/etc/sysctl.d/60-slipway-inotify.conf"
+
+// inotifyLimits are needed because containerd takes an instance for each container, and root has 128 by default.
+var inotifyLimits = []sysctl{{"fs/inotify/max_user_instances", "8192"}, {"fs/inotify/max_user_watches", "524288"}}
+
+// raiseInotify saves the record first. It leaves higher limits alone; an equal one may be from an interrupted run.
+func (h *Host) raiseInotify(r *record) (err error) {
+	var raised []sysctl
+	var text string
+	for _, limit := range inotifyLimits {
+		old := sysctl{"/proc/sys/" + limit.Path, strings.TrimSpace(h.tree.Text("/proc/sys/" + limit.Path))}
+		wanted, _ := strconv.Atoi(limit.Value)
+		if present, err := strconv.Atoi(old.Value); err != nil || present > wanted {
+			continue
+		}
+		raised, text = append(raised, sysctl{old.Path, limit.Value}), text+strings.ReplaceAll(limit.Path, "/", ".")+" = "+limit.Value+"\n"
+		if !slices.ContainsFunc(r.Sysctls, func(recorded sysctl) bool { return recorded.Path == old.Path }) {
+			r.Sysctls = append(r.Sysctls, old)
+		}
+	}
+	if text == "" {
+		return h.saveRecord(r)
+	}
+	return inOrder(
+		func() error { return r.Files.Add(h.tree, undo.Replaced, inotifyFile) },
+		func() error { return h.saveRecord(r) },
+		func() error { return h.tree.Write(inotifyFile, text) },
+		func() error {
+			for _, limit := range raised {
+				err = errors.Join(err, h.setSysctl(limit))
+			}
+			return err
+		},
+	)
 }
 
 // setSysctl ignores a sysctl that has disappeared with its interface or module.
