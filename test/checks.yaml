@@ -137,6 +137,7 @@ shards:
 - {name: volumes, prepare: make images from-images, e2e: [TestVolumeRollouts, TestVolumeRestores]}
 - {name: volume-faults, prepare: make images && hack/prerequisites s3, e2e: [TestVolumeFaults]}
 - {name: volume-stops, prepare: make images, e2e: [TestVolumeStops]}
+- {name: neglect, prepare: make images, e2e: [TestNeglectedCluster]}
 - {name: volume-speed, prepare: make images, e2e: [TestVolumeSpeed]}
 - name: soak
   prepare: make images

@@ -197,6 +197,8 @@ func remoteConnectionProbeCondition(s state) metav1.Condition {
 		return conditions.True(conditionType, clusterv1.ProbeSucceededReason, "")
 	case last != nil && (inGracePeriod || s.deleting):
 		return *last
+	case strings.Contains(s.Connection.Err, "certificate has expired"): // the rest of it has the present time
+		return conditions.False(conditionType, clusterv1.ProbeFailedReason, "Remote connection probe failed: a certificate has expired, or is not valid yet")
 	case s.Connection.LastSuccess.IsZero():
 		return conditions.False(conditionType, clusterv1.ProbeFailedReason, "Remote connection not established yet")
 	default:

@@ -31,7 +31,7 @@ type Nodes interface {
 func Controller(nodes Nodes, withHosts bool) engine.Controller[Snapshot, Status] {
 	inputs := []engine.Input{
 		engine.For(&clusterv1.Cluster{}).WhenChanged(func(cluster client.Object) string {
-			return fmt.Sprint(cluster.GetGeneration(), cluster.GetAnnotations())
+			return fmt.Sprint(cluster.GetGeneration(), cluster.GetAnnotations(), unreachableSince(cluster.(*clusterv1.Cluster)).Unix())
 		}),
 		engine.Watches(&clusterv1.Machine{}, clusterOfMachine).WhenChanged(watchedMachineFields),
 		// These are read only during the polls for a Machine with a problem.

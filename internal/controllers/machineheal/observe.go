@@ -12,6 +12,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
@@ -23,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -49,6 +51,8 @@ type Machine struct {
 	Silence string
 	// Unsupported is true if it will never answer.
 	Unsupported bool
+	// Unreachable is the time since which the API of a control plane does not answer; else zero.
+	Unreachable time.Time
 	// Checked is true if a MachineHealthCheck may repair it.
 	Checked bool
 	// Unkept is true if its manifests need a copy. KeepAt is the next attempt after a failure.
@@ -101,6 +105,9 @@ func (o observer) readMachines(ctx context.Context, reader engine.Reader, s *Sna
 		if m.Spec.ClusterName != cluster.Name || !matters(m.Machine) {
 			continue
 		}
+		if m.has(controlplanev1.APIServerPodHealthyCondition) {
+			m.Unreachable = unreachableSince(cluster)
+		}
 		if repair.OnHost(m.Machine) {
 			m.Host = claims[m.Spec.InfrastructureRef.Name]
 		}
@@ -112,6 +119,14 @@ func (o observer) readMachines(ctx context.Context, reader engine.Reader, s *Sna
 	}
 	slices.SortFunc(s.Machines, func(a, b Machine) int { return strings.Compare(a.Name, b.Name) })
 	return err
+}
+
+func unreachableSince(cluster *clusterv1.Cluster) time.Time {
+	probe := conditions.Find(cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition)
+	if probe == nil || probe.Status != metav1.ConditionFalse || !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
+		return time.Time{}
+	}
+	return probe.LastTransitionTime.Time
 }
 
 // inspect asks all control planes if one of them is suspect, because only the majority shows which member is wrong.

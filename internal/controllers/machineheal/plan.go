@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -94,6 +95,8 @@ func (s state) next(m Machine) []plan.Action {
 		return s.wait(m, cmp.Or(m.obstacle(), "the machine does not answer: "+m.Silence))
 	case record.Step == healing.Requested:
 		return s.answerRequest(m)
+	case record.Step == healing.Starting && s.hasPassed(m.Report.Expiry):
+		return s.operate(m, m, healing.Verifying, "renew")
 	case record.Step == healing.Starting:
 		restart := record.ByUser && record.Cause == ""
 		return s.operate(m, m, healing.Verifying, "start", healing.Stamp(m.Machine), fmt.Sprint(restart))
@@ -130,6 +133,9 @@ func (s state) recent(times []time.Time) []time.Time {
 // needsUser explains why a finding is repaired only on request; empty if it needs none.
 func (s state) needsUser(m Machine, found finding) string {
 	switch rebuilds := found.reason == healing.EtcdDamagedReason; {
+	case found.reason == healing.ExpiredReason && slices.ContainsFunc(s.Machines, func(other Machine) bool { return renewsAll(other.record(), m.record()) }):
+	case found.reason == healing.ExpiredReason:
+		return "it renews those of all control planes, and restarts their API servers"
 	case !m.Checked:
 		return "no MachineHealthCheck repairs this Machine"
 	case metav1.HasAnnotation(m.ObjectMeta, clusterv1.RemediateMachineAnnotation):
@@ -149,6 +155,11 @@ func (s state) needsUser(m Machine, found finding) string {
 		return "a user may be restoring etcd"
 	}
 	return ""
+}
+
+// renewsAll reports whether a user's request for one control plane extends to another, once: etcd has no quorum with a single renewed member.
+func renewsAll(requested, other healing.Record) bool {
+	return requested.Active() && requested.ByUser && strings.HasPrefix(requested.Cause, healing.Expired) && other.ID < requested.ID
 }
 
 func (s state) answerRequest(m Machine) []plan.Action {

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -91,5 +92,38 @@ func TestFirstAction(t *testing.T) {
 		if got := strings.Join(strings.Fields(plan.Print(Plan(s), s.Now)), " "); !strings.Contains(got, c.want) {
 			t.Errorf("%s: the plan lacks %q: %s", name, c.want, got)
 		}
+	}
+}
+
+func TestOneRequestRenewsAllControlPlanes(t *testing.T) {
+	s := damaged(3)
+	expect := func(want string) {
+		t.Helper()
+		if got := strings.Join(strings.Fields(plan.Print(Plan(s), s.Now)), " "); !strings.Contains(got, want) {
+			t.Errorf("the plan lacks %q: %s", want, got)
+		}
+	}
+	record := func(i int, step healing.Step) {
+		next := healing.Record{ByUser: i == 0, ID: s.Now.Unix() + int64(i), Cause: healing.Expired}
+		s.Machines[i].Annotations[healing.RecordAnnotation] = records.Encode(next.At(step, s.Now))
+	}
+	for _, m := range s.Machines {
+		m.Report.Expiry, m.Report.Etcd.Err, m.Report.Etcd.Damage = s.Now.Add(-time.Hour), "no answer", ""
+	}
+	expect("its certificates have expired, the first at 2001-09-09T00:46:40Z; the repair needs a request")
+	record(0, healing.Starting)
+	expect("renew on Machine m0")
+	record(0, healing.Verifying)
+	s.Machines[0].Report.Expiry, s.Machines[0].Report.Etcd.Err = s.Now.AddDate(1, 0, 0), "no answer"
+	s.Machines[1].Status.Conditions = append(s.Machines[1].Status.Conditions, conditions.False(healing.Condition, healing.ExpiredReason, ""))
+	if next := newState(s).next(s.Machines[1]); !strings.Contains(fmt.Sprint(next), "Machine m1") {
+		t.Errorf("the second Machine gets %v", next)
+	}
+	record(1, healing.Failed)
+	if next := newState(s).next(s.Machines[1]); next != nil {
+		t.Errorf("a renewal that has failed is repeated: %v", next)
+	}
+	if s.Machines[2].Report.AuthorityExpiry = s.Now.Add(-time.Second); newState(s).findingOf(s.Machines[2]).refusal == "" {
+		t.Error("an expired authority would sign")
 	}
 }

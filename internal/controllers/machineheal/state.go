@@ -90,6 +90,8 @@ func (m Machine) suspectFrom(now time.Time) time.Time {
 	case failed != nil:
 		times := []time.Time{failed.LastTransitionTime.Time, m.condition(clusterv1.InfrastructureReadyCondition).LastTransitionTime.Time}
 		return slices.MaxFunc(times, time.Time.Compare).Add(suspicionDelay)
+	case !m.Unreachable.IsZero(): // without a connection, its conditions are old
+		return m.Unreachable.Add(suspicionDelay)
 	}
 	return time.Time{}
 }
@@ -118,6 +120,10 @@ func (s state) findingOf(m Machine) finding {
 	case m.Report == nil || m.obstacle() != "":
 	case m.Report.FullDisk != "":
 		return finding{healing.DiskFullReason, "the disk with " + m.Report.FullDisk + " is full", "free some space on the machine"}
+	case s.hasPassed(m.Report.AuthorityExpiry):
+		return finding{healing.ExpiredReason, "a certificate authority has expired", "sign a new certificate for its key; see docs/guides/certificates.md"}
+	case s.hasPassed(m.Report.Expiry):
+		return finding{reason: healing.ExpiredReason, message: healing.Expired + ", the first at " + m.Report.Expiry.UTC().Format(time.RFC3339)}
 	case s.damage(m) != "" && !slices.Contains(m.Report.Stopped, "kubelet") && !slices.Contains(m.Report.Stopped, "containerd"):
 		return finding{healing.EtcdDamagedReason, "its etcd member is damaged: " + s.damage(m), s.rebuildRefusal(m)}
 	case len(m.Report.Stopped) > 0:
@@ -131,6 +137,9 @@ func (s state) findingOf(m Machine) finding {
 	}
 	return finding{}
 }
+
+// hasPassed uses the controllers' clock. With that of a machine which is far ahead, a renewal would issue certificates that are not valid yet.
+func (s state) hasPassed(expiry time.Time) bool { return !expiry.IsZero() && expiry.Before(s.Now) }
 
 // unwell explains why a Machine that has answered does not work; empty if it does.
 func (s state) unwell(m Machine) string {

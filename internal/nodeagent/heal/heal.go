@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package heal inspects and repairs single parts of a node: its services, the manifests of its control plane, and its etcd member.
+// Package heal inspects and repairs single parts of a node: its services, the manifests of its control plane, its certificates, and its etcd member.
 // Each command can be repeated.
 package heal
 
@@ -41,6 +41,8 @@ func Run(n *node.Node, command string, args []string, output io.Writer) {
 		h.inTurn(func() { h.keep(args[0]) })
 	case command == "start" && len(args) == 2:
 		h.inTurn(func() { h.start(args[0], args[1] == "true") })
+	case command == "renew":
+		h.inTurn(h.renew)
 	case command == "set-aside" && len(args) == 1:
 		h.inTurn(func() { h.setAside(h.number(args[0])) })
 	case command == "join" && len(args) == 2:
@@ -93,6 +95,7 @@ func (h heal) inspect() protocol.Parts {
 			found.FullDisk = path
 		}
 	}
+	found.Expiry, found.AuthorityExpiry = h.expiries()
 	found.Starting = care.Starting(h.Node)
 	return found
 }

@@ -2,11 +2,14 @@
 
 package protocol
 
+import "time"
+
 // Parts is the answer to "heal inspect". Package healing describes the fields.
 type Parts struct {
 	Busy, Starting, FullDisk string
 	Stopped, Missing         []string
 	Kept                     string
+	Expiry, AuthorityExpiry  time.Time
 	Etcd                     EtcdMember
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -51,7 +52,9 @@ type Report struct {
 	Stopped, Missing []string
 	// Kept is the Stamp of the copies of the manifests.
 	Kept string
-	Etcd Member
+	// Expiry is the first one among the certificates of a control plane, and AuthorityExpiry among their CAs. Both are zero on a worker.
+	Expiry, AuthorityExpiry time.Time
+	Etcd                    Member
 }
 
 // Member is the state of a machine's own etcd member.

@@ -28,8 +28,12 @@ const (
 	ServiceStoppedReason  = "ServiceStopped"
 	ManifestMissingReason = "ManifestMissing"
 	DiskFullReason        = "DiskFull"
+	ExpiredReason         = clusterv1.CertificatesExpiredReason
 	RepairingReason       = "Repairing"
 )
+
+// Expired begins the Cause of a renewal.
+const Expired = "its certificates have expired"
 
 // Refused precedes, in the message of Condition, the cause for which a command would be refused too.
 const Refused = "; it cannot be repaired now: "
@@ -48,7 +52,7 @@ func NeedsUser(condition metav1.Condition) bool {
 // Step is the state of a Record.
 type Step string
 
-// The steps in their order. Starting is for services and manifests, Removing and Joining for an etcd member.
+// The steps in their order. Starting is for services, manifests and certificates, Removing and Joining for an etcd member.
 const (
 	Requested Step = "Requested"
 	Starting  Step = "Starting"
