@@ -43,6 +43,8 @@ type Snapshot struct {
 type Other struct {
 	Name, Claim                        string
 	Restores, Begun, Switched, Blocked bool
+	// Copied is the end of a first pass after which it has not stopped its Pods yet. Down is the time of a stop from which they are not back.
+	Copied, Down time.Time
 }
 
 // Workload has objects of the workload cluster; of namespaced kinds, the ones in the namespace of the claim.
@@ -87,10 +89,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	for i := range tasks.Items {
 		other := &tasks.Items[i]
 		if record := volumetasks.RecordOf(other); other.UID != task.UID && !record.Step.Ended() {
-			s.Others[volumetasks.IDOf(other)] = Other{
-				Name: other.Name, Claim: other.Spec.Claim, Restores: other.Spec.Action == storagev1.Restore,
-				Begun: record.Step != volumetasks.Checking, Switched: record.Switched, Blocked: other.Status.Blocked,
-			}
+			s.Others[volumetasks.IDOf(other)] = describeOther(other, record, jobs.Job(plan.RefTo(kind, other)))
 		}
 	}
 	found, err := readWorkload(ctx, reader.Workloads(), s)
@@ -170,4 +169,18 @@ func readNeeds(ctx context.Context, from client.Reader, pods []*corev1.Pod, into
 		}
 	}
 	return nil
+}
+
+func describeOther(task *storagev1.VolumeTask, record volumetasks.Record, job volumetasks.Job) Other {
+	other := Other{
+		Name: task.Name, Claim: task.Spec.Claim, Restores: task.Spec.Action == storagev1.Restore,
+		Begun: record.Step != volumetasks.Checking, Switched: record.Switched, Blocked: task.Status.Blocked,
+	}
+	if record.Step == volumetasks.Copying && job.Verb == volumetasks.FirstPass && !job.Running {
+		other.Copied = job.Ended
+	}
+	if record.Ready.IsZero() && record.Step != volumetasks.Cleaning {
+		other.Down = record.Stopped
+	}
+	return other
 }

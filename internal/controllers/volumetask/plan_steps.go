@@ -85,6 +85,8 @@ func (s *state) copy() *plan.Decision {
 		return s.wait("the controllers are stopping")
 	case !s.isRestore() && s.Now.Sub(s.Job.Ended) > preparedFor:
 		return s.act("", s.operate(run))
+	case s.waitsForTurn():
+		return s.wait("waiting for the stops of other applications to end")
 	}
 	s.record.Pods, s.record.Stopped = max(s.podsToReturn(), min(s.record.Pods, len(slices.DeleteFunc(slices.Clone(s.users), isBatch)))), s.now()
 	if s.isReady(s.record.Source.Node) {

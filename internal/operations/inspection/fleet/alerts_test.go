@@ -57,7 +57,7 @@ var withoutAlert = map[string]string{
 		"ControlPlaneMachinesUpToDate WorkerMachinesUpToDate",
 	"they exist only on a Machine that has failed its health check":                "OwnerRemediated ExternallyRemediated Replaceable",
 	"SlipwayDeletionSlow and SlipwayMachineNotReady report it":                     "Deleting",
-	"HostHealthy reports a Host in use, and a spare may be off on purpose":         "Reachable",
+	"HostHealthy reports a Host in use, and a spare may be off on purpose":         "Reachable Reinstalled",
 	"a class, a policy or an extension alerts through the clusters that it blocks": "Valid VariablesReady RefVersionsUpToDate Discovered Patched",
 	"their Cluster reports on VolumeTasks":                                         "Succeeded PodsStopped",
 	"they show a choice of the user":                                               "Open SafeDefaults NodeKubeadmLabelsAndTaintsSet",
