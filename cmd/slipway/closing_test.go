@@ -14,6 +14,7 @@ import (
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
@@ -28,6 +29,7 @@ func (h holdingTask) List(_ context.Context, list client.ObjectList, _ ...client
 	if record.Volumes[0].Old.Spec.ClaimRef = (&corev1.ObjectReference{Namespace: "shop", Name: "data"}); time.Now().Before(h.until) {
 		record.Step = volumetasks.Finishing
 	}
+	record.Volumes[0].Old.Annotations = map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner}
 	task := storagev1.VolumeTask{Spec: storagev1.VolumeTaskSpec{ClusterName: "demo"}}
 	task.Namespace, task.Annotations = "team", map[string]string{volumetasks.RecordAnnotation: records.Encode(record)}
 	list.(*storagev1.VolumeTaskList).Items = []storagev1.VolumeTask{task}

@@ -32,7 +32,7 @@ var imports = map[string][]string{
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
 		"engine/extensions", "engine/rotation", "management/components", "management/standalone", "management/standalone/backups", "management/standalone/datadir",
-		"volumedata", "nodeagent/protocol",
+		"volumedata",
 	},
 	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {

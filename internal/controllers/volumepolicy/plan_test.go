@@ -28,6 +28,7 @@ func TestSchedule(t *testing.T) {
 	failure := func(s *Snapshot, stopped time.Time) {
 		record := volumetasks.Record{Step: volumetasks.Failed, Since: s.Now.Add(-time.Minute), Stopped: stopped, Problem: "full"}
 		record.Volumes = []volumetasks.Volume{{Old: corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{}}}}}
+		record.Volumes[0].Old.Annotations = provisioned
 		task := volumetasks.New(s.Cluster, volumetasks.ByPolicy, storagev1.VolumeTaskSpec{Claim: "shop/data", Action: storagev1.Backup})
 		task.Annotations = map[string]string{volumetasks.RecordAnnotation: records.Encode(record)}
 		s.Tasks = append(s.Tasks, *task)

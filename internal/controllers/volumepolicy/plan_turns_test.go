@@ -19,7 +19,10 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
-var start = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+var (
+	start       = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	provisioned = map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner}
+)
 
 // shop is a cluster whose one Machine has the claims shop/0 to shop/3.
 type shop struct{ Snapshot }
@@ -44,7 +47,7 @@ func (s *shop) add(action storagev1.Action, record volumetasks.Record, stopped s
 	task.Name, task.CreationTimestamp, task.Status.Step = name, metav1.NewTime(start), string(record.Step)
 	record.Since, record.Volumes = start, []volumetasks.Volume{{Backup: "b"}}
 	record.Volumes[0].Old.Name, record.Volumes[0].Old.Spec.ClaimRef = "pvc-"+name, &corev1.ObjectReference{Namespace: "shop", Name: name}
-	if stopped != "" {
+	if record.Volumes[0].Old.Annotations = provisioned; stopped != "" {
 		record.Stopped = start
 		task.Status.Conditions = &[]metav1.Condition{
 			{Type: storagev1.PodsStoppedCondition, Status: metav1.ConditionTrue, Reason: stopped, LastTransitionTime: metav1.NewTime(start)},
