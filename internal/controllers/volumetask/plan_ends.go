@@ -111,26 +111,30 @@ func (s *state) confirm(of side) *plan.Decision {
 
 // unlock returns nil when the Pods can start on one of the copies without the controllers.
 func (s *state) unlock(on side) *plan.Decision {
-	if on == newCopy {
-		return cmp.Or(s.attach(on), s.releaseHolds(), s.startBarePods(), s.returnCordon())
+	attaching, releasing := s.attach(on), s.releaseHolds()
+	switch {
+	case on == newCopy && s.record.Target.Node != s.record.Source.Node:
+		return cmp.Or(attaching, s.startBarePods(), s.returnCordon())
+	case on == newCopy:
+		return cmp.Or(attaching, releasing, s.startBarePods(), s.returnCordon())
+	case attaching != nil && len(attaching.Actions) == 0: // it waits for a person
+		return cmp.Or(releasing, attaching)
+	case len(where(s.users, isPlaced)) < s.record.Pods && s.age() < time.Minute:
+		return cmp.Or(attaching, s.liftCordon(), releasing, s.startBarePods())
 	}
-	attaching := s.attach(on)
-	if attaching != nil && len(attaching.Actions) == 0 {
-		return cmp.Or(s.releaseHolds(), attaching)
-	}
-	if len(where(s.users, isPlaced)) < s.record.Pods && s.age() < time.Minute {
-		attaching = cmp.Or(attaching, s.liftCordon())
-	}
-	return cmp.Or(attaching, s.releaseHolds(), s.startBarePods())
+	return cmp.Or(attaching, releasing, s.startBarePods())
 }
 
 // resume lets the Pods start on one of the copies; nil when nothing is left to do for that.
 func (s *state) resume(on side) *plan.Decision {
-	// A scheduler with an old cache has placed these, and they cannot mount the volume.
+	// A scheduler with an old cache would still choose the source, where the Pods cannot mount the volume. So its hold lasts a little longer.
 	misplaced := where(s.users, func(pod *corev1.Pod) bool {
 		return isPlaced(pod) && pod.Spec.NodeName != s.place(on).Node && !serves(pod)
 	})
-	return cmp.Or(s.unlock(on), s.stopPods(misplaced, false), s.awaitBinding())
+	if decided := cmp.Or(s.unlock(on), s.stopPods(misplaced, false), s.awaitBinding()); decided != nil || s.age() < 3*time.Second {
+		return decided
+	}
+	return s.releaseHolds()
 }
 
 func (s *state) clean() *plan.Decision {

@@ -201,10 +201,7 @@ func (r *run) createPod(node string) {
 	}}
 	r.sim.Workload.Create(pod)
 	store := r.sim.Workload.Store
-	_, err := store.Modify(store.Find(podKind.GroupKind(), client.ObjectKeyFromObject(pod)), "scheduler", "", func(content map[string]any) {
+	store.MustModify(store.Find(podKind.GroupKind(), client.ObjectKeyFromObject(pod)), "", func(content map[string]any) {
 		content["spec"].(map[string]any)["nodeName"] = node
 	})
-	if err != nil {
-		r.sim.ReportViolation(core.InvariantSimulator, "place %s: %v", pod.Name, err)
-	}
 }

@@ -165,7 +165,8 @@ func (r *run) onChange(_ *core.Simulation, before, after *unstructured.Unstructu
 func (r *run) vanish() {
 	r.sim.SetField(core.ClusterKind, core.ClusterName, true, "spec", "paused")
 	r.sim.After(2*time.Minute, func() {
-		if len(r.containers) != 1 {
+		switching := slices.ContainsFunc(r.openTasks(), func(task *storagev1.VolumeTask) bool { return volumetasks.RecordOf(task).Step == volumetasks.Switching })
+		if len(r.containers) != 1 && !switching { // a stale cache can show the pause late
 			r.sim.ReportViolation(invariantReturn, "the database has %d containers two minutes after the controllers have vanished", len(r.containers))
 		}
 	})
