@@ -118,6 +118,9 @@ func (t *tool) restoreVolumes(ctx context.Context, flags volumeRestoreFlags) err
 	if err := t.printVolumeRestore(restore); err != nil || len(restore.Groups) == 0 || flags.dryRun {
 		return errors.Join(append(restore.Refusals, err)...)
 	}
+	for _, refusal := range restore.Refusals {
+		t.warnf("%s", refusal)
+	}
 	if !flags.yes {
 		ask, question := t.newPrompt(ctx), "Restore "+phrase.Plural(len(slices.Concat(restore.Groups...)), "claim")
 		if ask == nil {

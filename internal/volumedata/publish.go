@@ -59,7 +59,7 @@ func (j *job) check(ctx context.Context, s session, percentPerMonth int32) error
 	_, err := j.runOn(ctx, j.Record.Source.Machine, s)
 	damaged := err != nil && strings.Contains(err.Error(), protocol.FailsCheck)
 	if damaged {
-		err = fmt.Errorf("%w; after an interrupted prune, run %s, or else repair it with restic, or choose another folder or prefix", err, j.command("prune"))
+		err = fmt.Errorf("%w; after an interrupted prune, run `%s`, or else repair it with restic, or choose another folder or prefix", err, j.command("prune"))
 	}
 	for _, r := range s.repositories {
 		if err == nil && s.ReadAll {

@@ -136,7 +136,7 @@ func (t Tasks) result(ctx context.Context, task *storagev1.VolumeTask) (string, 
 			return "", hasDataError{problem}
 		}
 	case record.Step == volumetasks.Failed && !record.Switched && task.Spec.Action != storagev1.Prune:
-		return "", fmt.Errorf("%w. The data of the claim is unchanged", problem)
+		return "", fmt.Errorf("%w\nThe data of the claim is unchanged", problem) // the problem may end with a command
 	}
 	return "", problem
 }
