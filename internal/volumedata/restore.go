@@ -28,15 +28,15 @@ func (j *job) origin() (cluster types.NamespacedName, claim string) {
 func (j *job) findBackups(ctx context.Context) error {
 	cluster, claim := j.origin()
 	from, s, err := j.findBackup(ctx, claim, j.Spec.Restore.ID)
-	var list []volumetasks.Backup
+	var others catalog
 	if err == nil && from.Consistency != storagev1.ConsistencyNone {
-		list, err = List(ctx, s.repositories[0].store, cluster, path.Dir(claim))
+		others, err = readCatalog(ctx, s.repositories[0].store, cluster, path.Dir(claim), s.Password)
 	}
 	if err != nil {
 		return err
 	}
 	j.result.From = from
-	for _, other := range list {
+	for _, other := range others.backups {
 		if volumetasks.Together(from, other) && other.Claim != claim &&
 			!slices.ContainsFunc(j.result.With, func(known volumetasks.Backup) bool { return known.Claim == other.Claim }) {
 			j.result.With = append(j.result.With, other)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"sync"
 
@@ -102,22 +103,37 @@ func (r *repository) expire(ctx context.Context, found catalog, verified volumet
 	return count, nil
 }
 
-// freeSpace removes the data that no snapshot uses. restic writes before it removes, so in a full store the packs that are all unused go first.
-func (j *job) freeSpace(ctx context.Context, s session) (err error) {
-	for range 2 {
-		if err = j.prune(ctx, s, false); !errors.Is(err, store.ErrFull) {
-			return err
+// freeSpace removes the data that no snapshot uses. restic writes before it removes, so in a full store the packs that are all unused go
+// first. Then it repacks the others in rounds, which grow with the room that they make.
+func (j *job) freeSpace(ctx context.Context, s session) error {
+	const firstRound, maxRounds = 32 << 20, 100
+	if err := j.prune(ctx, s, nil); !errors.Is(err, store.ErrFull) {
+		return err
+	}
+	used := func() (bytes int64) {
+		for _, r := range s.repositories {
+			bytes += r.packs(ctx).bytes
 		}
-		if err := j.prune(ctx, s, true); err != nil {
-			return err
+		return bytes
+	}
+	err := j.prune(ctx, s, new(int64(0)))
+	for round, first, last := 0, used(), int64(math.MaxInt64); err == nil && round < maxRounds; round++ {
+		now := used()
+		if now >= last {
+			break
+		}
+		if last, err = now, j.prune(ctx, s, new(firstRound+max(first-now, 0))); errors.Is(err, store.ErrFull) {
+			j.result.Warning = "the store has no room to repack the data that is partly unused; free " + volumes.Size(firstRound) + " there, and prune again"
+			return j.prune(ctx, s, new(int64(0)))
 		}
 	}
-	j.result.Warning = "the store has no room to repack the files that are partly unused"
-	return nil
+	return err
 }
 
-func (j *job) prune(ctx context.Context, s session, full bool) error {
-	s.Verb, s.NoRoom = "prune", full
+// prune holds the index only if nothing is repacked, because the old one would not find the repacked data.
+func (j *job) prune(ctx context.Context, s session, maxRepack *int64) error {
+	s.Verb, s.MaxRepack = "prune", maxRepack
+	full := maxRepack != nil && *maxRepack == 0
 	for _, r := range s.repositories {
 		if r.mayAdd, r.mayPrune, r.held = true, true, nil; full {
 			r.held = &heldIndex{added: map[string][]byte{}}

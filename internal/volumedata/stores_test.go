@@ -218,10 +218,12 @@ func TestPruneOfAFullStore(t *testing.T) {
 	w.write("store/"+store.Marker, "")
 	w.writeRandom("large", 4<<20)
 	w.save(began)
+	w.write("a"+oldFolder+"/rows", "2")
 	content := w.writeRandom("large", 4<<20)
 	kept := w.save(began.Add(time.Hour))
 	w.writeRandom("large", 9<<20)
 	w.run(storagev1.Backup, volumetasks.LastPass, "run: slipway volume prune --cluster demo -n team")
+	w.run(storagev1.Prune, volumetasks.Prune, "") // it removes the remains of that backup
 
 	// Not even a new index has room.
 	w.restic("forget", w.listed()[1])
@@ -240,6 +242,28 @@ func TestPruneOfAFullStore(t *testing.T) {
 	if figures := w.run(storagev1.Prune, volumetasks.Prune, "").Figures; figures[0] != "1 backup removed" || !slices.Equal(w.listed(), []string{last}) {
 		t.Errorf("the lower retention reports %q, and leaves %q", figures, w.listed())
 	}
+}
+
+func TestPruneRepacksInRounds(t *testing.T) {
+	w := newBackupWorld(t)
+	w.must(unix.Mount("store", w.root+"store", "tmpfs", 0, "size=120m"))
+	t.Cleanup(func() { _ = unix.Unmount(w.root+"store", unix.MNT_DETACH) })
+	w.write("store/"+store.Marker, "")
+	for i := range 200 {
+		w.writeRandom(fmt.Sprint(1000+i), 500<<10)
+	}
+	w.save(time.Now())
+	for i := range 100 {
+		w.must(os.Remove(fmt.Sprint(w.root, "a", oldFolder, "/", 1000+2*i)))
+	}
+	w.save(time.Now())
+	w.setBackups(func(b *storagev1.Backups) { b.Retention.Newest = 1 })
+	w.run(storagev1.Prune, volumetasks.Prune, "")
+	r, err := openRepository(store.Folder(w.root+"store"), demo, "shop/data")
+	if w.must(err); r.packs(t.Context()).bytes > 60<<20 {
+		t.Errorf("the packs have %d bytes, for 49 MiB of files", r.packs(t.Context()).bytes)
+	}
+	w.restic("check", "--read-data")
 }
 
 func TestDrill(t *testing.T) {

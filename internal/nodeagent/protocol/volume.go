@@ -53,8 +53,8 @@ type VolumeJob struct {
 
 	// Samples has the percentage of each repository that a check reads.
 	Samples []float64
-	// NoRoom limits a prune to the packs that are all unused.
-	NoRoom bool
+	// MaxRepack limits the bytes of the packs that a prune writes again.
+	MaxRepack *int64
 	// Age is that of the Snapshot of a drill. A time would depend on the clocks of two machines.
 	Age time.Duration
 }

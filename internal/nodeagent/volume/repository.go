@@ -31,8 +31,8 @@ func (s *session) check(ctx context.Context) error {
 
 func (s *session) prune(ctx context.Context) error {
 	args := []string{"prune"}
-	if s.NoRoom {
-		args = append(args, "--max-repack-size=0")
+	if s.MaxRepack != nil {
+		args = append(args, fmt.Sprint("--max-repack-size=", *s.MaxRepack))
 	}
 	for i := range s.Folders {
 		if err := s.restic(ctx, i, "", args...); err != nil {
