@@ -52,7 +52,7 @@ func (t *tool) down(ctx context.Context, home string) error {
 	return nil
 }
 
-// reportHeldClaims names the claims that the controllers release before they end. The function that it returns names those that they have not.
+// reportHeldClaims names the claims that the controllers release before they end. The function that it returns names the rest.
 func reportHeldClaims(ctx context.Context, p *progress, home string) (after func()) {
 	contents, err := standalone.ReadContents(home)
 	if err != nil || !contents.Running {

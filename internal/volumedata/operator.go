@@ -50,7 +50,7 @@ func (o *Operator) Start(process context.Context) *Operator {
 	return o
 }
 
-// Close tells all tasks, through their jobs, that the process is about to end.
+// Close shows in the Job of each task that the process is about to end.
 func (o *Operator) Close() { o.closing.Store(true) }
 
 // Operate starts or cancels a job, and returns at once.

@@ -135,7 +135,7 @@ func (s state) needsUser(m Machine, found finding) string {
 	switch rebuilds := found.reason == healing.EtcdDamagedReason; {
 	case found.reason == healing.ExpiredReason && slices.ContainsFunc(s.Machines, func(other Machine) bool { return renewsAll(other.record(), m.record()) }):
 	case found.reason == healing.ExpiredReason:
-		return "it renews those of all control planes, and restarts their API servers"
+		return "it renews the certificates of all control planes, and restarts their API servers"
 	case !m.Checked:
 		return "no MachineHealthCheck repairs this Machine"
 	case metav1.HasAnnotation(m.ObjectMeta, clusterv1.RemediateMachineAnnotation):

@@ -80,7 +80,7 @@ func (p *planner) delaysRetry(t task) bool {
 	})
 }
 
-// deleteTasks keeps the tasks from manifests, which would be applied and run again, and those that report Pods which are not ready.
+// deleteTasks keeps the tasks from manifests, which would be applied and run again, and the tasks whose Pods are not ready.
 func (p *planner) deleteTasks() (actions []plan.Action) {
 	for _, t := range p.tasks {
 		needed := slices.ContainsFunc(p.claims, func(c *claim) bool { return c.name == t.Spec.Claim && p.wanted(c, t.Spec.Action) })

@@ -19,7 +19,7 @@ const (
 )
 
 // turn counts the tasks that load the machines, or the applications that are down. Each further one makes the next wait four times as long, so
-// no task holds up the others for good, and yet few run at once.
+// no task holds up the others permanently, and yet few run at once.
 type turn struct {
 	count  int
 	latest time.Time

@@ -11,7 +11,7 @@ import (
 // A policy stops maxStops applications at a time. One that is down for longer than stopTurn holds up no other.
 const maxStops, stopTurn = 2, time.Minute
 
-// waitsForTurn spreads the stops of tasks that one cause has blocked, and that continue together. Those that are about to stop count by the
+// waitsForTurn spreads the stops of tasks that one cause has blocked, and that continue together. Tasks that are about to stop count by the
 // order of their names, because all would see the same free turn.
 func (s *state) waitsForTurn() bool {
 	ahead := 0

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// ClosingTimeout limits the time in which controllers that are told to end release the Pods of their tasks.
+// ClosingTimeout limits the time in which the controllers release the Pods of their tasks after a signal.
 const ClosingTimeout = 20 * time.Second
 
 // HeldClaims names the claims of the tasks that hold Pods, with their Clusters.

@@ -15,10 +15,10 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// maxDoublings ends the growth at 32 seconds. ufw's limit counts the attempts of the last 30, also those that it has rejected.
+// maxDoublings ends the growth at 32 seconds. ufw's limit counts the attempts of the last 30, also rejected ones.
 const maxDoublings = 5
 
-// pauses spares a server that refuses connections, for all callers and accounts: their retries would keep a rate limit tripped for good.
+// pauses spares a server that refuses connections, for all callers and accounts: their retries would keep a rate limit tripped.
 type pauses struct {
 	mu       sync.Mutex
 	byServer map[string]pause
