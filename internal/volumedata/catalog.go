@@ -211,8 +211,8 @@ func (r *repository) describe(ctx context.Context, backup volumetasks.Backup) er
 	return r.descriptions.Write(ctx, backup.ID+".json", text)
 }
 
-// mend makes the descriptions in the store follow the snapshots.
-func (r *repository) mend(ctx context.Context, password string) error {
+// syncDescriptions makes the descriptions in the store follow the snapshots.
+func (r *repository) syncDescriptions(ctx context.Context, password string) error {
 	found, err := r.catalog(ctx, password)
 	for _, backup := range found.repaired {
 		err = cmp.Or(err, r.describe(ctx, backup))

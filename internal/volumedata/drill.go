@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
-	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 func (j *job) drill(ctx context.Context) error {
@@ -48,10 +47,17 @@ func (j *job) drill(ctx context.Context) error {
 	d := report.Drill
 	j.result.From, j.result.Figures = backup, []string{
 		fmt.Sprintf("backup %.8s is %s old", backup.ID, duration.HumanDuration(s.Age)),
-		fmt.Sprintf("%s with %s restored and verified in %s", phrase.Plural(int(d.Files), "file"), volumes.Size(backup.Bytes), phrase.Duration(d.Took)),
+		fmt.Sprintf("%s with %s restored and verified in %s", counted(d.Files, "file"), volumes.Size(backup.Bytes), d.Took.Round(100*time.Millisecond)),
 		fmt.Sprintf("%d equal to the volume's", d.Equal), fmt.Sprintf("%d changed and %d added since", d.Files-d.Equal, d.New),
 	}
 	return nil
+}
+
+func counted(count int64, noun string) string {
+	if count != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(count, " ", noun)
 }
 
 func (j *job) command(verb string) string {

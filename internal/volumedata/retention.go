@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
-	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // applyRetention is the job of the action Prune. It also frees the data of snapshots that a user has removed with restic.
@@ -46,10 +45,10 @@ func (j *job) applyRetention(ctx context.Context) error {
 		err = j.freeSpace(ctx, s)
 	}
 	if err == nil {
-		err = r.mend(ctx, s.Password)
+		err = r.syncDescriptions(ctx, s.Password)
 	}
 	j.result.Figures = []string{
-		phrase.Plural(count, "backup") + " removed", fmt.Sprint(len(found.backups)-count, " kept"), volumes.Size(max(before.bytes-r.packs(ctx).bytes, 0)) + " freed",
+		counted(int64(count), "backup") + " removed", fmt.Sprint(len(found.backups)-count, " kept"), volumes.Size(max(before.bytes-r.packs(ctx).bytes, 0)) + " freed",
 	}
 	return err
 }
@@ -59,7 +58,7 @@ func (j *job) afterBackup(ctx context.Context, s session, retention etcdv1.Reten
 	expired, keepsAll := 0, !j.Scheduled || j.restoreIsOpen(ctx)
 	for i, r := range s.repositories {
 		r.removeLeftovers(ctx)
-		if err := r.mend(ctx, s.Password); err != nil {
+		if err := r.syncDescriptions(ctx, s.Password); err != nil {
 			return err
 		} else if keepsAll {
 			continue
@@ -88,7 +87,7 @@ func (j *job) restoreIsOpen(ctx context.Context) bool {
 	})
 }
 
-// expire removes each snapshot first. No list shows a description alone, and mend removes it.
+// expire removes each snapshot first. No list shows a description alone, and syncDescriptions removes it.
 func (r *repository) expire(ctx context.Context, found catalog, verified volumetasks.Backup, retention etcdv1.Retention) (count int, _ error) {
 	r.dir.RemovePartial(ctx)
 	for _, id := range volumetasks.Expired(found.backups, verified, retention) {

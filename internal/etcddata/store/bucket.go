@@ -192,7 +192,8 @@ func explainS3Error(err error) error {
 		return marked{refusal("it is full: make room for one snapshot more than the retention keeps"), ErrFull}
 	case status == http.StatusForbidden:
 		return refusal("check the credentials, the clock, and the rights to list, get, put and delete objects")
-	case status >= http.StatusInternalServerError && status != http.StatusNotImplemented, status == http.StatusRequestTimeout, status == http.StatusTooManyRequests,
+	case status >= http.StatusInternalServerError && status != http.StatusNotImplemented,
+		status == http.StatusRequestTimeout, status == http.StatusTooManyRequests,
 		slices.Contains([]string{"RequestTimeout", "IncompleteBody", "InternalError", "SlowDown"}, answer.Code):
 		return marked{other, ErrPassing}
 	default:

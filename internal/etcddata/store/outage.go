@@ -49,7 +49,7 @@ func (o *Outage) Check(ctx context.Context, err error) error {
 	return nil
 }
 
-// repeat calls try until it succeeds, or fails for good. try reports whether it has made progress, which ends an outage.
+// repeat calls try until it succeeds, or fails permanently. try reports whether it has made progress, which ends an outage.
 func repeat(ctx context.Context, try func() (progress bool, _ error)) error {
 	var outage Outage
 	for {

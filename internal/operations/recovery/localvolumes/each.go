@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
-// RunOnAll runs a Drill or a Prune for each volume with a backup. Those of one Machine take turns, because each drill needs room there.
+// RunOnAll runs a Drill or a Prune for each volume with a backup. The tasks of one Machine take turns, because each drill needs room there.
 func (t Tasks) RunOnAll(ctx context.Context, action storagev1.Action, done func(summary string)) error {
 	cluster := client.ObjectKeyFromObject(t.Cluster)
 	list, err := Backups(ctx, t.Client, nil, cluster)
@@ -30,10 +30,14 @@ func (t Tasks) RunOnAll(ctx context.Context, action storagev1.Action, done func(
 		case at < 0:
 			done("Skipped " + entry.Claim + ": it has no backup")
 		default:
-			parts = append(parts, part{name: entry.Claim, bytes: list[at].Bytes, after: before[entry.Machine], run: func(ctx context.Context, t Tasks) ([]string, error) {
+			run := func(ctx context.Context, t Tasks) ([]string, error) {
 				summary, err := t.Run(ctx, storagev1.VolumeTaskSpec{Action: action, Claim: entry.Claim})
-				return slices.DeleteFunc([]string{summary}, func(string) bool { return err != nil }), err
-			}})
+				if err != nil {
+					return nil, err
+				}
+				return []string{summary}, nil
+			}
+			parts = append(parts, part{name: entry.Claim, bytes: list[at].Bytes, after: before[entry.Machine], run: run})
 			before[entry.Machine] = []int{len(parts) - 1}
 		}
 	}

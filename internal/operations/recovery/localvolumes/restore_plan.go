@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// State is what a cluster has of a claim.
+// State describes a claim and its data before a restore.
 type State string
 
 // The values of State.

@@ -153,7 +153,8 @@ func TestRestoreAll(t *testing.T) {
 		err := Tasks{Client: c, Cluster: demo}.RestoreAll(t.Context(), Newest(backups("a9 b9 c8 d7 e6 f5 g4 h3 a2 i2")), storagev1.RestoreOptions{IfMissing: true},
 			func(summary string) { done = append(done, summary) })
 		slices.Sort(done)
-		if got := strings.ReplaceAll(strings.Join(done, ","), "result of ", ""); !strings.HasPrefix(got, "Skipped shop/c") || !strings.HasSuffix(got, ",a9,f5,g4,h3,i2") {
+		got := strings.ReplaceAll(strings.Join(done, ","), "result of ", "")
+		if !strings.HasPrefix(got, "Skipped shop/c") || !strings.HasSuffix(got, ",a9,f5,g4,h3,i2") {
 			t.Errorf("got %s", got)
 		}
 		if text := fmt.Sprint(err); !strings.Contains(text, "shop/d: result of d7") || !strings.Contains(text, "shop/e: result of e6") {
