@@ -29,7 +29,7 @@ func (j *job) confirm(ctx context.Context, machine string, folders []string) err
 
 // prepare finds the problems of keys, stores and disks before anything changes.
 func (j *job) prepare(ctx context.Context) error {
-	if err := j.findSizes(ctx); err != nil || j.Spec.Action == storagev1.Backup {
+	if err := cmp.Or(j.findSizes(ctx), j.checkAdmission(ctx)); err != nil || j.Spec.Action == storagev1.Backup {
 		return err
 	}
 	var needed int64

@@ -50,6 +50,11 @@ func TestVolumeStops(t *testing.T) {
 	d.mustKubectl(t, diaryManifest, "apply", "-f", "-")
 	d.mustKubectl(t, "", "rollout", "status", "statefulset/diary", "--timeout=4m")
 	m.stage("job", d.testJob)
+	m.stage("refused successor", func(t *testing.T) {
+		d.mustKubectl(t, "", "label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
+		m.expectRefusal(m.slipway("volume", "move", diaryClaim), "could not start again", "violates PodSecurity")
+		d.mustKubectl(t, "", "label", "namespace", "default", "pod-security.kubernetes.io/enforce-")
+	})
 	m.stage("down", func(t *testing.T) {
 		d.testAbsence(t, storagev1.Backup, "the controllers were stopped", func() {
 			logf(t, "%s", m.slipway("down"))

@@ -129,7 +129,7 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 	if err == nil && known.stopsPods() && known.record.Stopped.IsZero() && !s.Job.Running {
 		quotas := &corev1.ResourceQuotaList{}
 		list(quotas, namespace)
-		w.Quotas, err = quotas.Items, cmp.Or(err, readNeeds(ctx, from, known.users, &w))
+		w.Quotas, err = quotas.Items, cmp.Or(err, readNeeds(ctx, from, known.returning(), &w))
 	}
 	if found := (&corev1.Namespace{}); err == nil && known.isRestore() && known.record.Stopped.IsZero() {
 		if err = from.Get(ctx, engine.Key{Name: string(namespace)}, found); err == nil {
@@ -152,7 +152,7 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 
 func readNeeds(ctx context.Context, from client.Reader, pods []*corev1.Pod, into *Workload) error {
 	seen := map[Need]bool{}
-	for _, pod := range where(pods, serves) {
+	for _, pod := range pods {
 		for _, need := range needsOf(pod) {
 			if seen[need] {
 				continue

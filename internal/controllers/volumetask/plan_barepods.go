@@ -30,11 +30,7 @@ func (s *state) keepBarePods() *plan.Decision {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.keptName().Namespace, Name: s.keptName().Name}, Data: map[string][]byte{}}
 	for _, pod := range s.users {
 		if isPlaced(pod) && metav1.GetControllerOfNoCopy(pod) == nil && pod.DeletionTimestamp == nil {
-			next := &corev1.Pod{Spec: pod.Spec, ObjectMeta: metav1.ObjectMeta{
-				Namespace: pod.Namespace, Name: pod.Name, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
-			}}
-			next.APIVersion, next.Kind, next.Spec.NodeName, next.Spec.EphemeralContainers = "v1", podKind.Kind, "", nil
-			secret.Data[pod.Name], _ = json.Marshal(next) // it was JSON before
+			secret.Data[pod.Name], _ = json.Marshal(successorOf(pod)) // it was JSON before
 		}
 	}
 	if maps.Copy(secret.Data, s.keptPods()); len(secret.Data) == len(s.keptPods()) {

@@ -171,6 +171,9 @@ func (s *state) prepare() *plan.Decision {
 	for _, volume := range s.record.Volumes {
 		run.Inputs += " " + volume.Claim() + " " + string(volume.Old.UID)
 	}
+	for _, pod := range s.returning() {
+		run.Successors = append(run.Successors, successorOf(pod))
+	}
 	switch measuring := s.await(run, plan.Nothing, "checking the size and the room"); {
 	case measuring != nil:
 		return measuring

@@ -58,10 +58,25 @@ func (s *state) orFreeze() string {
 	return ""
 }
 
+func successorOf(pod *corev1.Pod) *corev1.Pod {
+	next := &corev1.Pod{Spec: pod.Spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: pod.Namespace, Name: pod.Name, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
+	}}
+	next.APIVersion, next.Kind, next.Spec.NodeName, next.Spec.EphemeralContainers = "v1", podKind.Kind, "", nil
+	return next
+}
+
+// returning returns the working Pods that the task would stop.
+func (s *state) returning() []*corev1.Pod {
+	return where(s.users, func(pod *corev1.Pod) bool {
+		return serves(pod) && !isBatch(pod) && s.stopsPods() && s.isReady(pod.Spec.NodeName)
+	})
+}
+
 // checkReturn refuses to stop a working Pod that would have no successor.
 func (s *state) checkReturn() *plan.Decision {
-	for _, pod := range where(s.users, serves) {
-		if obstacle := s.obstacle(pod); obstacle != "" && s.stopsPods() && !isBatch(pod) {
+	for _, pod := range s.returning() {
+		if obstacle := s.obstacle(pod); obstacle != "" {
 			return s.block("Pod %s could not start again, because %s; correct that%s", pod.Name, obstacle, s.orFreeze())
 		}
 	}
@@ -130,8 +145,8 @@ func (s *state) closedSource(pod *corev1.Pod) string {
 
 // oneWayWarning is for a move off a Node that a user has closed to the Pods on purpose.
 func (s *state) oneWayWarning() string {
-	for _, pod := range where(s.users, serves) {
-		if cause := s.closedSource(pod); cause != "" && s.switches() {
+	for _, pod := range s.returning() {
+		if cause := s.closedSource(pod); cause != "" {
 			return fmt.Sprintf("if the task fails, Pod %s cannot return while %s", pod.Name, cause)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
@@ -52,6 +53,8 @@ type Run struct {
 	Record    Record
 	Machines  []string
 	Scheduled bool
+	// Successors are like the Pods that a task would stop, for Prepare.
+	Successors []*corev1.Pod `json:"-"`
 	// Commands run in the container with this ID.
 	Container string
 	Commands  storagev1.Commands `json:"-"`
