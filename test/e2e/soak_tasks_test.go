@@ -81,7 +81,6 @@ func (task *soakTask) interrupt(fault soakAction) {
 	task.job.expectComplete()
 	if task.object.UID == "" {
 		s.removeForgottenCopies()
-		s.removeExpiredHolds()
 	}
 	if !succeeded {
 		logf(s.t, "$ %s\n%s", task.repetition, s.mustShell(task.repetition))

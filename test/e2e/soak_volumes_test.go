@@ -115,13 +115,3 @@ func (s *soak) removeForgottenCopies() {
 		return ""
 	})
 }
-
-// removeExpiredHolds is for the same case. Kubernetes keeps a Pod that has reached its deadline.
-func (s *soak) removeExpiredHolds() {
-	for _, pod := range strings.Fields(s.w.kubectl("", "get", "pods", "-n", "kube-system", "--field-selector=status.phase=Failed", "-o", "name").stdout) {
-		if strings.HasPrefix(pod, "pod/slipway-hold-") {
-			s.w.mustKubectl(s.t, "", "delete", pod, "-n", "kube-system", "--ignore-not-found")
-			s.advised = append(s.advised, "unasked: delete "+pod)
-		}
-	}
-}

@@ -98,7 +98,7 @@ func (c hostCluster) measureMove(t *testing.T, change string) map[string]float64
 	}
 	got := <-ended
 	logf(t, "%s", got.stdout)
-	figures["command s"] = time.Since(began).Seconds() - changing
+	figures["command s"] = time.Since(began).Seconds() - changing - 30 // for which the Pod must stay ready
 	for _, found := range regexp.MustCompile(`(first|last) pass [^,]* in (\w[\w.]*s)`).FindAllStringSubmatch(got.stdout, -1) {
 		took, err := time.ParseDuration(found[2])
 		c.must(err)

@@ -98,6 +98,12 @@ func (s *state) createHold(number int) *plan.Decision {
 			}},
 		},
 	}
+	// A task that is lost with its management cluster leaves its holds, which then go with its copies.
+	for _, v := range s.record.Volumes {
+		if keeper := s.keeper(v, oldCopy); keeper != nil {
+			pod.OwnerReferences = append(pod.OwnerReferences, metav1.OwnerReference{APIVersion: "v1", Kind: volumeKind.Kind, Name: keeper.Name, UID: keeper.UID})
+		}
+	}
 	// The scheduler would preempt a hold with a lower priority.
 	if priority := func(p *corev1.Pod) int32 { return ptr.Deref(p.Spec.Priority, 0) }; len(s.users) > 0 {
 		pod.Spec.PriorityClassName = slices.MaxFunc(s.users, func(a, b *corev1.Pod) int { return cmp.Compare(priority(a), priority(b)) }).Spec.PriorityClassName
