@@ -60,11 +60,15 @@ func (p *planner) decide() plan.Decision {
 	if held := precedence.Hold(precedence.VolumeTask, p.Cluster); held != nil {
 		return *held
 	}
-	actions := slices.Concat(p.writeNotes(), p.requestSnapshot(), p.deleteTasks(), p.createTask(storagev1.Move), p.survey(), p.createKey())
+	actions := slices.Concat(p.writeNotes(), p.requestSnapshot(), p.deleteTasks(), p.createTask(storagev1.Move), p.createKey())
 	if len(actions) == 0 && p.NewKey == "" {
 		actions = p.createTask(storagev1.Backup)
 	}
-	if actions = append(p.searchFolders(), actions...); len(actions) == 0 {
+	survey := p.searchFolders()
+	if survey == nil { // a plan cannot distinguish the two
+		survey = p.survey()
+	}
+	if actions = append(survey, actions...); len(actions) == 0 {
 		return plan.Converge("NothingDue")
 	}
 	return plan.Act("ApplyingPolicy", "", actions...)

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -97,5 +98,16 @@ func TestStoppedPodsOutlastTheirTask(t *testing.T) {
 	s.Tasks[0].Status.Conditions = nil
 	if got, next := s.plan(); len(next.Status.Conditions) > 0 || !strings.Contains(got, "delete VolumeTask") {
 		t.Errorf("after the Pods have returned: %s", got)
+	}
+}
+
+func TestSizesFollowTheSearch(t *testing.T) {
+	s := newShop()
+	s.Policy.MoveWithRollouts, s.ConnectedSince = true, start
+	for _, want := range []string{"a disk may be missing", "plans name the sizes"} {
+		if _, next := s.plan(); len(plan.Validate(next)) > 0 || !strings.Contains(plan.Print(next, s.Now), want) {
+			t.Errorf("want %q, got %s %v", want, plan.Print(next, s.Now), plan.Validate(next))
+		}
+		s.Search.Running = true
 	}
 }
