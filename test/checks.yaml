@@ -138,6 +138,8 @@ shards:
 - {name: volume-faults, prepare: make images && hack/prerequisites s3, e2e: [TestVolumeFaults]}
 - {name: volume-stops, prepare: make images, e2e: [TestVolumeStops]}
 - {name: neglect, prepare: make images, e2e: [TestNeglectedCluster]}
+- {name: volume-freeze, prepare: make images, e2e: [TestVolumeFreeze]}
+- {name: freeze-speed, prepare: make images, e2e: [TestFreezeSpeed]}
 - {name: volume-speed, prepare: make images, e2e: [TestVolumeSpeed]}
 - name: soak
   prepare: make images

@@ -63,12 +63,14 @@ func newFrozenWorld(t *testing.T, system, version string) *frozenWorld {
 	w := &frozenWorld{world: newWorld(t), limit: time.Minute}
 	mounts, _ := os.ReadFile("/proc/self/mounts")
 	for line := range strings.Lines(string(mounts)) {
-		if fields := strings.Fields(line); fields[2] == version && (version == "cgroup2" || strings.Contains(fields[3], "freezer")) {
+		fields := strings.Fields(line)
+		freezes := fields[2] == "cgroup2" || fields[2] == "cgroup" && strings.Contains(fields[3], "freezer")
+		if freezes && (fields[2] == version || w.hierarchy == "") { // most machines have only one version
 			w.hierarchy = fields[1]
 		}
 	}
 	if _, err := exec.LookPath("mkfs." + system); err != nil || w.hierarchy == "" {
-		t.Skipf("it needs mkfs.%s and a mounted %s with the freezer", system, version)
+		t.Skipf("it needs mkfs.%s and cgroups with a freezer", system)
 	}
 	disk := w.root + "a" + protocol.VolumeFolder
 	w.shell(`truncate -s 512M "$1"; mkfs.$2 -q "$1"; mount -o loop "$1" "$3"`, w.root+"disk", system, disk)

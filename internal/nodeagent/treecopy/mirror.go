@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Mirror is a temporary copy of a folder on the same machine (docs/adr/0106-frozen-backups.md). It is of no use after a failed pass.
+// Mirror is a temporary copy of a folder on the same machine (docs/adr/0108-frozen-backups.md). It is of no use after a failed pass.
 type Mirror struct {
 	top  string
 	work *os.File

@@ -34,7 +34,7 @@ const (
 
 var errNewPod = errors.New("another Pod has mounted a volume")
 
-// saveFrozen saves all folders as they were at one moment (docs/adr/0106-frozen-backups.md). The pause waits only for the local disk.
+// saveFrozen saves all folders as they were at one moment (docs/adr/0108-frozen-backups.md). The pause waits only for the local disk.
 func (s *session) saveFrozen(ctx context.Context) (err error) {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer func() {

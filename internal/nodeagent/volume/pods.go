@@ -18,7 +18,7 @@ import (
 
 var (
 	// podGroup matches the cgroup of a Pod, with the drivers cgroupfs and systemd. The name of a static Pod's has a hash.
-	podGroup = regexp.MustCompile(`^(/[\w.@:-]+)*?/[\w.-]*kubepods[\w.-]*(/[\w.-]+)*?/([\w-]+-)?pod[0-9a-f_-]{32,36}(\.slice)?/`)
+	podGroup = regexp.MustCompile(`^(/[^/]+)*?/[\w.-]*kubepods[\w.-]*(/[\w.-]+)*?/([\w-]+-)?pod[0-9a-f_-]{32,36}(\.slice)?/`)
 	// kubeletMount matches the mounts that the kubelet prepares. Agents of monitoring and storage see them in its folder.
 	kubeletMount = regexp.MustCompile(`/[0-9a-f-]{32,36}/(volumes/kubernetes\.io~|volume-subpaths/)`)
 	unescape     = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
