@@ -112,7 +112,7 @@ func (l journal) testNamespace(t *testing.T) {
 	expectParts(t, l.kubectl("", "get", "-n", "shop", "pvc/log", "-o", "yaml").stdout, "meta.helm.sh/release-name: journal", "managed-by: Helm", "app: journal")
 	m.mustSlipway("apply", "-f", l.proxy, "--yes", "--wait=4m")
 	l.expect(t, "saved saved")
-	expectParts(t, l.volume(t, "restore", "shop/*", "--yes"), "Skipped shop/data, shop/log")
+	expectParts(t, l.volume(t, "restore", "shop/*", "--yes"), "Skipped shop/data", "shop/log", "the data is there")
 }
 
 func (l journal) testFolders(t *testing.T) {
