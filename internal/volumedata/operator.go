@@ -66,7 +66,8 @@ func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
 	o.runner.Start(run.Owner, func(last *jobs.Job[volumetasks.Job]) bool {
 		// The inputs of a restore's Prepare follow from the backups that the one before has found.
 		was := last.State
-		last.State = volumetasks.Job{Verb: run.Verb, Inputs: run.Inputs, Err: was.Err, Result: volumetasks.Result{From: was.From, With: was.With, HasData: was.HasData}}
+		last.State = volumetasks.Job{Verb: run.Verb, Inputs: run.Inputs, Err: was.Err}
+		last.State.From, last.State.With, last.State.HasData = was.From, was.With, was.HasData
 		return true
 	}, func(ctx context.Context) func(*volumetasks.Job) {
 		j := &job{Operator: o, Run: run, began: time.Now()}

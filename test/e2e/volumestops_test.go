@@ -173,7 +173,8 @@ func (d diary) testSlowStop(t *testing.T) {
 	d.expectEnd(t, task, volumetasks.Succeeded, "Moved")
 	d.expectOneWriter(t)
 	node := &corev1.Node{}
-	if d.management.must(d.api.Get(t.Context(), client.ObjectKey{Name: source}, node)); !node.Spec.Unschedulable || node.Annotations[volumetasks.CordonAnnotation] != "" {
+	d.management.must(d.api.Get(t.Context(), client.ObjectKey{Name: source}, node))
+	if !node.Spec.Unschedulable || node.Annotations[volumetasks.CordonAnnotation] != "" {
 		t.Errorf("the source has not got its cordon back: %v", node.Annotations)
 	}
 	d.mustKubectl(t, "", "uncordon", source)

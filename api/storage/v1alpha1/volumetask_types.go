@@ -138,7 +138,7 @@ type RestoreOptions struct {
 
 // VolumeTaskStatus is the progress of a task.
 type VolumeTaskStatus struct {
-	// step is Checking, Copying, Stopping, Finishing, Starting, Cleaning or Reverting, and at the end Succeeded or Failed.
+	// step is Checking, Copying, Stopping, Finishing, Switching, Starting, Cleaning or Reverting, and at the end Succeeded or Failed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
 	Step string `json:"step,omitempty"`

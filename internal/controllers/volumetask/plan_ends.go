@@ -156,7 +156,8 @@ func (s *state) clean() *plan.Decision {
 	if s.canceled() {
 		return s.fail("it was canceled")
 	}
-	if running := cmp.Or(s.returnCordon(), s.dropKeepers(), s.await(volumetasks.Run{Verb: volumetasks.Publish}, plan.Nothing, "verifying the backup")); running != nil {
+	publish := volumetasks.Run{Verb: volumetasks.Publish}
+	if running := cmp.Or(s.returnCordon(), s.dropKeepers(), s.await(publish, plan.Nothing, "verifying the backup")); running != nil {
 		return running
 	}
 	if s.record.Problem = records.Short(cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning)); s.Job.Err != "" {

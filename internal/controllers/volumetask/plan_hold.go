@@ -106,9 +106,10 @@ func (s *state) createHold(number int) *plan.Decision {
 	}
 	// The scheduler would preempt a hold with a lower priority.
 	if priority := func(p *corev1.Pod) int32 { return ptr.Deref(p.Spec.Priority, 0) }; len(s.users) > 0 {
-		pod.Spec.PriorityClassName = slices.MaxFunc(s.users, func(a, b *corev1.Pod) int { return cmp.Compare(priority(a), priority(b)) }).Spec.PriorityClassName
+		highest := slices.MaxFunc(s.users, func(a, b *corev1.Pod) int { return cmp.Compare(priority(a), priority(b)) })
+		pod.Spec.PriorityClassName = highest.Spec.PriorityClassName
 	}
-	return s.act("", plan.Create{Object: plan.Intent(podKind, pod), Cluster: s.clusterKey(), Reason: "no Pod of the claim may start until the last pass has ended"})
+	return s.act("", plan.Create{Object: plan.Intent(podKind, pod), Cluster: s.clusterKey(), Reason: "no Pod of the claim may start during the stop"})
 }
 
 // heldPods selects all Pods of the namespace, because any new one can have the claim. It spares the other Pods of StatefulSets and the other

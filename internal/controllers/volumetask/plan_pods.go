@@ -97,7 +97,8 @@ func (s *state) awaitSteady() *plan.Decision {
 		since := slices.DeleteFunc(slices.Clone(pod.Status.Conditions), func(c corev1.PodCondition) bool { return c.Type != corev1.PodReady })
 		parts = append(parts, fmt.Sprint(pod.UID, restartsOf(pod), append(since, corev1.PodCondition{})[0].LastTransitionTime.Unix()))
 	}
-	if proof := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(parts)), " ")))); proof != s.record.Proof || s.record.Ready.After(s.Now) {
+	slices.Sort(parts)
+	if proof := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(parts, " ")))); proof != s.record.Proof || s.record.Ready.After(s.Now) {
 		s.record.Proof, s.record.Ready = proof, s.now()
 		return s.save("its Pods are ready")
 	}

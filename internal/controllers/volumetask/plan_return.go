@@ -32,7 +32,8 @@ func isBatch(pod *corev1.Pod) bool {
 // runningJob returns nil unless such a Pod is at work. In a restore, one that has not started may be waiting for the data.
 func (s *state) runningJob() *corev1.Pod {
 	for _, pod := range s.users {
-		if isBatch(pod) && isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName) && (!s.isRestore() || pod.Status.Phase == corev1.PodRunning) {
+		if isBatch(pod) && isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName) &&
+			(!s.isRestore() || pod.Status.Phase == corev1.PodRunning) {
 			return pod
 		}
 	}
@@ -96,7 +97,8 @@ func (s *state) obstacle(pod *corev1.Pod) string {
 	}
 	for _, quota := range s.live.Quotas {
 		for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
-			if used := quota.Status.Used[name]; limitsPods(name) && len(quota.Spec.Scopes) == 0 && quota.Spec.ScopeSelector == nil && used.Cmp(quota.Status.Hard[name]) > 0 {
+			used, coversAll := quota.Status.Used[name], len(quota.Spec.Scopes) == 0 && quota.Spec.ScopeSelector == nil
+			if limitsPods(name) && coversAll && used.Cmp(quota.Status.Hard[name]) > 0 {
 				return fmt.Sprintf("its namespace exceeds the %s of ResourceQuota %s", name, quota.Name)
 			}
 		}

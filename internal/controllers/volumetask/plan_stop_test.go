@@ -113,7 +113,8 @@ func TestStopsThatEnd(t *testing.T) {
 func TestDeletedNamespaceLeavesNothing(t *testing.T) {
 	r := runningAt(t, volumetasks.Reverting, "Move}}", stopBackup)
 	r.live.Kept = &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kept", UID: "kept"}, Data: map[string][]byte{"db-0": []byte(`{"kind": "Pod", "apiVersion": "v1"}`)},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kept", UID: "kept"},
+		Data:       map[string][]byte{"db-0": []byte(`{"kind": "Pod", "apiVersion": "v1"}`)},
 	}
 	r.live.Pods, r.live.Claims, r.live.Volumes, r.live.Holds = nil, nil, r.live.Volumes[1:], nil
 	r.expect(t, "delete PersistentVolume pvc-1-old-")

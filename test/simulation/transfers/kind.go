@@ -40,7 +40,9 @@ const (
 // Victims and Moments are the choices of KillStep.
 var (
 	Victims = []string{"the controllers", "the source", "the target"}
-	Moments = []volumetasks.Step{volumetasks.Copying, volumetasks.Stopping, volumetasks.Finishing, volumetasks.Switching, volumetasks.Starting, volumetasks.Cleaning}
+	Moments = []volumetasks.Step{
+		volumetasks.Copying, volumetasks.Stopping, volumetasks.Finishing, volumetasks.Switching, volumetasks.Starting, volumetasks.Cleaning,
+	}
 )
 
 func asking(action storagev1.Action) core.StepType {
