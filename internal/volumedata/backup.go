@@ -99,17 +99,23 @@ func (j *job) runFrozen(ctx context.Context, machine string, s session) (protoco
 		asked.CompareAndSwap(nil, new(time.Now()))
 		return ""
 	}
+	var paused atomic.Pointer[protocol.Pause]
+	s.onReport = func(report protocol.VolumeReport) {
+		if j.progress(report.Done); report.Pause.Pods > 0 {
+			paused.Store(&report.Pause)
+		}
+	}
 	report, err := j.runOn(ctx, machine, s)
-	if err != nil || asked.Load() == nil {
-		return report, err
+	if pause := paused.Load(); pause != nil { // also after a failure
+		j.result.Figures = []string{fmt.Sprintf("writes paused for %.2fs", pause.Took.Seconds())}
+	} else if err == nil {
+		j.result.Figures = []string{"no Pod had to pause"}
 	}
-	began, figure := *asked.Load(), "no Pod had to pause"
-	j.result.Saved = began.Add(min(max(report.Pause.After, 0), time.Since(began)))
-	if report.Pause.Pods > 0 {
-		figure = fmt.Sprintf("writes paused for %.2fs", report.Pause.Took.Seconds())
+	if began := asked.Load(); err == nil && began != nil {
+		j.result.Saved = began.Add(min(max(report.Pause.After, 0), time.Since(*began)))
 	}
-	if j.result.Figures = []string{figure}; report.Pause.Reflinks {
+	if report.Pause.Reflinks {
 		j.result.Figures = append(j.result.Figures, "copied with reflinks")
 	}
-	return report, nil
+	return report, err
 }

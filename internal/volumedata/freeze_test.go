@@ -64,7 +64,9 @@ func TestFreezeAlwaysEnds(t *testing.T) {
 			agent, result = w.interrupt(pod)
 			w.expectRunning()
 			w.must(unix.Kill(agent, unix.SIGCONT))
-			result("has not ended within 3s, the limit from the probe of db")
+			if figures := result("has not ended within 3s, the limit from the probe of db").Figures; len(figures) != 1 {
+				t.Errorf("the failed backup reports its pause as %q", figures)
+			}
 
 			w.limit = time.Hour
 			agent, result = w.interrupt(pod)
@@ -98,7 +100,9 @@ func TestFreezeFindsOtherWriters(t *testing.T) {
 func TestFreezeKeepsRoom(t *testing.T) {
 	w := newFrozenWorld(t, "ext4", "cgroup2")
 	w.shell(`fallocate -l 250M "$1/large"; mkdir -p "$2/copy-1-1/0"; touch "$2/0123.files.4"`, w.folders[0], w.root+"a"+protocol.BackupFolder)
-	w.backup()("the backup needs 251 MiB for a local copy, but the disk has room for")
+	if figures := w.backup()("the backup needs 251 MiB for a local copy, but the disk has room for").Figures; len(figures) > 0 {
+		t.Errorf("a backup without a pause reports %q", figures)
+	}
 	if left := w.shell(`ls -A "$1"`, w.root+"a"+protocol.BackupFolder); left != "" {
 		t.Errorf("the copy from before a reboot, or the file of a deleted volume, is left: %s", left)
 	}

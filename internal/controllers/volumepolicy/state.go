@@ -36,7 +36,7 @@ func (t task) covers(claim string) bool {
 
 func (t task) byPolicy() bool { return t.Labels[volumetasks.CreatorLabel] == volumetasks.ByPolicy }
 
-// interrupted reports whether a task has stopped or paused an application. A pause follows the first pass, which leaves a figure.
+// interrupted reports whether a task has stopped or paused an application. A pause leaves a figure, also if the backup fails.
 func (t task) interrupted() bool {
 	return !t.Stopped.IsZero() || t.Consistency == storagev1.ConsistencyFreeze && len(t.Figures) > 0
 }

@@ -119,6 +119,7 @@ func (s *state) pass(run volumetasks.Run, name string) *plan.Decision {
 		return running
 	}
 	if s.Job.Err != "" {
+		s.record.Figures = append(s.record.Figures, s.Job.Figures...) // a pause delays the next attempt
 		return s.fail("%s", s.Job.Err)
 	}
 	s.record.Figures = append(s.record.Figures, fmt.Sprintf("%s %s in %s", name, volumes.Size(s.Job.Sent), s.Job.Took.Round(10*time.Millisecond)))

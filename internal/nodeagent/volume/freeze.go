@@ -63,9 +63,9 @@ func (s *session) saveFrozen(ctx context.Context) (err error) {
 		defer mirror.Close()
 		copies = append(copies, mirror)
 	}
-	if err := s.copyAtOnce(ctx, copies); err != nil {
-		return err
-	}
+	err = s.copyAtOnce(ctx, copies)
+	// The controllers repeat a failed backup later if it has paused the application.
+	err = cmp.Or(err, s.report(context.WithoutCancel(ctx), protocol.VolumeReport{Pause: s.result.Pause}))
 	for i := 0; err == nil && i < len(copies); i++ {
 		err = s.saveCopy(ctx, i, copies[i])
 	}
