@@ -76,7 +76,7 @@ func newTotalLoss(t *testing.T, edit func(*clusterFile), controlPlanes int, host
 	l.add(nil, hosts...)
 	file := l.productionFile(version)
 	edit(file)
-	file.apply("--wait=9m")
+	file.apply()
 	l.w = l.waitForCluster(keyOf("prod"), controlPlanes, len(hosts)-controlPlanes)
 
 	recipient := regexp.MustCompile(`age1\w+`).FindString(l.mustSlipway("backup", "key", filepath.Join(l.folder, "slipway.key")))
