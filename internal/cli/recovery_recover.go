@@ -133,13 +133,12 @@ func (t *tool) followRestore(ctx context.Context, m *managementCluster, cluster 
 	}, p)
 	// The volumes do not need all Machines.
 	if record.Volumes != nil && ctx.Err() == nil {
-		failure := recovery.RestoreVolumes(ctx, localvolumes.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}, func(summary string) {
-			p.done("")
-			p.println("%s.", summary)
-		})
+		tasks := localvolumes.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}
+		failure := recovery.RestoreVolumes(ctx, tasks, func(summary string) { p.println("%s.", summary) })
 		if err = errors.Join(err, failure); failure != nil {
 			p.failTask()
 		}
+		p.done("")
 	}
 	if err == nil {
 		err = recovery.Finish(ctx, m.client, key, record.ID)

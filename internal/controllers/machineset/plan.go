@@ -135,7 +135,7 @@ func reconcileReplicas(s state) plan.Decision {
 		return plan.Act(clusterv1.ScalingDownReason, fmt.Sprintf("from %d to %s", len(s.owned), plan.Pluralize(s.replicas, "Machine", "Machines")),
 			append(recordOrdinal(s, surplus), surplus...)...)
 	}
-	if len(s.active) < len(s.owned) {
+	if len(s.active) < len(s.owned) || len(namesBeforeRestore(s.Snapshot)) > 0 {
 		if recorded := recordOrdinal(s, nil); len(recorded) > 0 {
 			return plan.Act("NotingOrdinal", "", recorded...)
 		}

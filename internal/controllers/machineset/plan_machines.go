@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -70,7 +71,7 @@ func nameGenerator(s Snapshot) machines.NameGenerator {
 		template = "{{ .machineSet.name }}-{{ .random }}"
 	}
 	return machines.NameGenerator{
-		Template: template, Owner: s.MachineSet, Existing: machines.Names(s.Machines),
+		Template: template, Owner: s.MachineSet, Existing: append(machines.Names(s.Machines), namesBeforeRestore(s)...),
 		Values: map[string]any{
 			"machineSet": map[string]any{"name": s.MachineSet.Name},
 			"cluster":    map[string]any{"name": s.MachineSet.Spec.ClusterName},
@@ -78,10 +79,18 @@ func nameGenerator(s Snapshot) machines.NameGenerator {
 	}
 }
 
+// namesBeforeRestore are the workers that the last restore of etcd has deleted, while the MachineSet was held.
+func namesBeforeRestore(s Snapshot) []string {
+	if record, _ := restore.RecordOf(s.Cluster); record != nil {
+		return record.Workers
+	}
+	return nil
+}
+
 // recordOrdinal is required before a Machine is gone, by the given deletions or earlier ones. Otherwise the next Machine would
 // get the same name.
 func recordOrdinal(s state, deletes []plan.Action) []plan.Action {
-	var leaving []string
+	leaving := namesBeforeRestore(s.Snapshot)
 	for _, machine := range s.owned {
 		if machines.Deleting(machine) {
 			leaving = append(leaving, machine.Name)
