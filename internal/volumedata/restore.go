@@ -58,11 +58,23 @@ func (j *job) checkMissing(ctx context.Context) error {
 	for _, v := range j.Record.Volumes {
 		if at := slices.Index(folders, volumes.FolderOf(&v.Old)); err == nil && at >= 0 && !missing[at] {
 			j.result.HasData = true
-			return fmt.Errorf("the claim %s has data on Machine %s; to give it up for the backup, run: %s --overwrite --together", v.Claim(),
-				j.Record.Source.Machine, volumetasks.Command("restore", j.Owner.Namespace, j.Spec.ClusterName, j.Spec.Claim))
+			return fmt.Errorf("the claim %s has data on Machine %s; to give it up for the backup, run: %s", v.Claim(), j.Record.Source.Machine, j.overwriteCommand())
 		}
 	}
 	return err
+}
+
+func (j *job) overwriteCommand() string {
+	command, options := volumetasks.Command("restore", j.Owner.Namespace, j.Spec.ClusterName, j.Spec.Claim), j.Spec.Restore
+	for _, flag := range [][2]string{{"--from-cluster", options.FromCluster}, {"--from", fmt.Sprintf("%.8s", options.ID)}} {
+		if flag[1] != "" {
+			command += shell.Command(" "+flag[0]+" %s", flag[1])
+		}
+	}
+	if options.FromClaim != "" {
+		return command + shell.Command(" --from-claim %s --overwrite", options.FromClaim)
+	}
+	return command + " --overwrite --together"
 }
 
 // findBackup returns the newest backup of a claim whose ID begins with a text, and a session that can only read its repository.

@@ -5,6 +5,7 @@ package compat
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -47,6 +48,8 @@ func (b *volumeBench) runKubernetes() {
 		if object.GetNamespace() == claimNamespace {
 			wanted = wanted && object.GetDeletionTimestamp() != nil
 			b.syncPod(object)
+		} else if typed[corev1.Pod](object).Status.StartTime == nil {
+			b.set(object, b.now.UTC().Format(time.RFC3339), "status", "startTime")
 		}
 	}
 	if wanted {

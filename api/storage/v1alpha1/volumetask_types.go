@@ -115,7 +115,7 @@ type RestoreOptions struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	FromCluster string `json:"fromCluster,omitempty"`
-	// fromClaim is NAMESPACE/NAME of the claim of the backup. The default is claim.
+	// fromClaim is NAMESPACE/NAME of the claim of the backup. The default is claim. With it, no other claim returns.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][a-z0-9-]*/[a-z0-9][a-z0-9.-]*$')",message="this is no claim: write NAMESPACE/NAME, such as default/data-db-0"

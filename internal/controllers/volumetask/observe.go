@@ -143,7 +143,7 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 		}
 		err = client.IgnoreNotFound(err)
 	}
-	if holds := (&corev1.PodList{}); known.record.Hold > 0 {
+	if holds := (&corev1.PodList{}); !known.record.Held.IsZero() {
 		list(holds, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels{volumetasks.HoldLabel: known.id})
 		w.Holds = holds.Items
 	}

@@ -32,13 +32,20 @@ func (s *state) mayYield(budget policyv1.PodDisruptionBudget) bool {
 		(s.record.Step == volumetasks.Checking || s.record.Step == volumetasks.Copying && s.age() < handOverTimeout)
 }
 
+// awaitHandOver returns nil when the source has its own cordon again, and a pass would not be in vain.
 func (s *state) awaitHandOver() *plan.Decision {
+	if s.spec.Action != storagev1.Move {
+		return nil
+	}
 	for _, budget := range s.live.Budgets {
-		if s.mayYield(budget) {
+		if s.mayYield(budget) && !s.Job.Closing {
 			return cmp.Or(s.cordon(), s.wait("waiting until the owner of PodDisruptionBudget %s reacts to the cordon of Node %s", budget.Name, s.record.Source.Node))
 		}
 	}
-	return nil
+	if refused := s.checkBudgets(); refused != nil && refused.Outcome.Kind == plan.Blocked && s.Job.Verb != volumetasks.FirstPass {
+		return s.fail("%s", refused.Outcome.Message)
+	}
+	return s.returnCordon()
 }
 
 // checkBudgets returns nil if all Pods may stop together, and notes in the record whether that breaks a budget.

@@ -226,7 +226,7 @@ func (s *state) checkCommands() *plan.Decision {
 // lastPass adds the commands of a backup to the job, or the limit of its pause.
 func (s *state) lastPass() (run volumetasks.Run, problem string) {
 	if run.Verb = volumetasks.LastPass; s.record.Consistency == storagev1.ConsistencyFreeze {
-		run.FreezeFor, run.FreezeLimit = s.freezeLimit()
+		s.limitFreeze(&run)
 	}
 	if s.record.Consistency != storagev1.ConsistencyCommands {
 		return run, ""

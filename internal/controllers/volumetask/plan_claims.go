@@ -40,7 +40,7 @@ func (s *state) mark(claim *corev1.PersistentVolumeClaim, value, reason string) 
 func (s *state) lock() *plan.Decision {
 	for _, v := range s.record.Volumes {
 		switch claim, spec := s.liveClaim(v), v.Old.Spec; {
-		case claim == nil && s.live.Namespace == nil && s.spec.Restore.FromClaim == "": // with another name, it may be a typo
+		case claim == nil && s.live.Namespace == nil && cmp.Or(s.spec.Restore.FromClaim, s.spec.Claim) == s.spec.Claim: // with another name, it may be a typo
 			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: spec.ClaimRef.Namespace}}
 			return s.act("", plan.Create{Cluster: s.clusterKey(), Reason: "it gets the restored claims", Object: plan.Intent(namespaceKind, namespace)})
 		case claim == nil:

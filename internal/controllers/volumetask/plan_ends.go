@@ -147,7 +147,10 @@ func (s *state) clean() *plan.Decision {
 		if !s.isReady(s.record.Target.Node) && s.Job.Verb != volumetasks.RemoveOld && s.keeps(oldCopy) {
 			return s.keepBoth("Machine " + s.record.Target.Machine + " has failed after the switch")
 		}
-		if len(s.record.Without) > 0 && s.keeps(oldCopy) && s.isReady(s.record.Source.Node) && !s.spec.Restore.IfMissing {
+		if s.spec.Restore.IfMissing && s.keeps(oldCopy) {
+			return s.leaveOldFolders()
+		}
+		if len(s.record.Without) > 0 && s.keeps(oldCopy) && s.isReady(s.record.Source.Node) {
 			s.record.Problem = "it was saved together with " + plan.JoinFirst(s.record.Without, 5, ", ") + retained
 			return s.end(volumetasks.Succeeded)
 		}

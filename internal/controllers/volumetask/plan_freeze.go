@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -28,7 +27,7 @@ func (s *state) freezeLimit() (limit time.Duration, cause string) {
 			if allowed := allowedBy(container.LivenessProbe); allowed < limit {
 				limit, cause = allowed, fmt.Sprintf("the liveness probe of container %s in Pod %s", container.Name, pod.Name)
 			}
-			if allowed := allowedBy(container.StartupProbe); allowed < limit && !hasStarted(pod, container.Name) {
+			if allowed := allowedBy(container.StartupProbe); allowed < limit { // a container can restart at any time
 				limit, cause = allowed, fmt.Sprintf("the startup probe of container %s in Pod %s", container.Name, pod.Name)
 			}
 		}
@@ -46,8 +45,11 @@ func allowedBy(probe *corev1.Probe) time.Duration {
 	return time.Duration(min(seconds, 1<<20)) * time.Second * 3 / 4
 }
 
-func hasStarted(pod *corev1.Pod, container string) bool {
-	return slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), func(status corev1.ContainerStatus) bool {
-		return status.Name == container && ptr.Deref(status.Started, false)
-	})
+// limitFreeze starts a running job again if a new Pod allows only a shorter pause.
+func (s *state) limitFreeze(run *volumetasks.Run) {
+	run.FreezeFor, run.FreezeLimit = s.freezeLimit()
+	run.Inputs = run.FreezeFor.String()
+	if begun, err := time.ParseDuration(s.Job.Inputs); err == nil && s.Job.Verb == run.Verb && (begun <= run.FreezeFor || !s.Job.Running) {
+		run.Inputs = s.Job.Inputs
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	manifests "github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -37,14 +38,28 @@ func (s *state) holdNumber(number int) *corev1.Pod {
 // checkHold fails a task whose Pods may have run since the stop. The record names a further hold only after it was seen beside the last.
 func (s *state) checkHold() *plan.Decision {
 	stopping := s.record.Step == volumetasks.Stopping
-	switch pod := s.intruder(); {
-	case stopping && named(s.live.Holds, s.holdName(s.record.Hold)) == nil: // keepHold creates it
+	switch hold, pod := named(s.live.Holds, s.holdName(s.record.Hold)), s.intruder(); {
+	case stopping && hold == nil: // keepHold creates it
+	case stopping && hasEnded(hold) && hold.Status.Reason != "DeadlineExceeded":
+		return s.withoutHold(s.switches(), "refuses further Pods: "+hold.Status.Message)
+	case stopping && hold.Status.StartTime == nil && s.age() > time.Minute:
+		return s.withoutHold(s.isRestore(), "does not start Pods; check its kubelet")
 	case s.holdNumber(s.record.Hold) == nil:
 		return s.fail("its Pods were free to return before it had finished, as after an absence of the controllers; try again")
 	case pod != nil && !stopping:
 		return s.fail("Pod %s has started on the old data meanwhile; try again", pod.Name)
 	}
 	return nil
+}
+
+// withoutHold lets data leave a Node in trouble, on which its Pods would not start again anyway.
+func (s *state) withoutHold(continues bool, cause string) *plan.Decision {
+	if !continues {
+		return s.fail("Node %s %s", s.record.Source.Node, cause)
+	}
+	s.record.Hold = 0
+	s.record.Warning = records.Short(fmt.Sprintf("its Pods need the controllers for their start, because Node %s %s", s.record.Source.Node, cause))
+	return s.save("its source accepts no hold")
 }
 
 // keepHold returns nil if the present hold lasts for a while, or if the task needs none.
@@ -54,10 +69,14 @@ func (s *state) keepHold() *plan.Decision {
 		return nil
 	case s.holdNumber(present) == nil:
 		return s.createHold(present)
+	case s.holdNumber(present).Status.StartTime == nil: // only then does the deadline run
+		return s.wait("waiting until Node %s accepts Pod %s", s.record.Source.Node, s.holdName(present))
 	case s.Now.Sub(s.record.Held).Abs() < renewAfter:
 		return s.deleteHolds(func(name string) bool { return name != s.holdName(present) && name != s.holdName(present+1) })
 	case named(s.live.Holds, s.holdName(present+1)) == nil:
 		return s.createHold(present + 1)
+	case s.holdNumber(present+1) == nil || s.holdNumber(present+1).Status.StartTime == nil:
+		return nil
 	}
 	s.record.Hold, s.record.Held = s.record.Hold+1, s.now()
 	return s.save("its Pods have a new hold")

@@ -49,7 +49,7 @@ func (s *state) hasNoVolume(claim *corev1.PersistentVolumeClaim) bool {
 func (s *state) restoreWith(name string, ownExists bool) (refusal string) {
 	options, claim := s.spec.Restore, named(s.live.Claims, path.Base(name))
 	switch volume := s.localVolume(claim); {
-	case options.FromClaim != "" && options.FromClaim != s.spec.Claim:
+	case options.FromClaim != "":
 	case claim == nil && ownExists && options.IfMissing: // the application has given it up
 		return ""
 	case s.hasNoVolume(claim):
@@ -68,8 +68,12 @@ func (s *state) aloneWarning() string {
 	if len(s.record.Without) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the backup was saved together with %s, which this restore leaves out, so the application may not accept it; "+
-		"--overwrite --together restores all", plan.JoinFirst(s.record.Without, 5, ", "))
+	warning := "the backup was saved together with " + plan.JoinFirst(s.record.Without, 5, ", ") +
+		", which this restore leaves out, so the application may not accept it"
+	if s.spec.Restore.FromClaim != "" {
+		return warning
+	}
+	return warning + "; --overwrite --together restores all"
 }
 
 // checkMissing lets the agent look only on a Machine that runs. One that does not may still have the data.
@@ -84,6 +88,23 @@ func (s *state) checkMissing() *plan.Decision {
 		return s.wait("waiting until Node %s has a Machine", source.Host)
 	}
 	return nil
+}
+
+// leaveOldFolders removes nothing, because the disk of a missing folder may be back, with newer data than the backup.
+func (s *state) leaveOldFolders() *plan.Decision {
+	if s.isReady(s.record.Source.Node) {
+		if unconfirmed := s.confirm(oldCopy); unconfirmed == nil {
+			s.record.Problem = "the missing folder is back on Machine " + s.record.Source.Machine + retained
+			return s.end(volumetasks.Succeeded)
+		} else if !s.confirmationFailed(unconfirmed) {
+			return unconfirmed
+		}
+	}
+	var actions []plan.Action
+	for _, v := range s.record.Volumes {
+		actions = append(actions, s.detach(s.keeper(v, oldCopy), "its folder is missing")...)
+	}
+	return s.act("", actions...)
 }
 
 // awaitSiblings lets the restores of a Pod's claims take turns up to their switch, so that they choose one Machine.

@@ -33,11 +33,17 @@ func isBatch(pod *corev1.Pod) bool {
 func (s *state) runningJob() *corev1.Pod {
 	for _, pod := range s.users {
 		if isBatch(pod) && isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName) &&
-			(!s.isRestore() || pod.Status.Phase == corev1.PodRunning) {
+			(!s.isRestore() || hasBegun(pod)) {
 			return pod
 		}
 	}
 	return nil
+}
+
+func hasBegun(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodRunning || slices.ContainsFunc(pod.Status.InitContainerStatuses, func(status corev1.ContainerStatus) bool {
+		return status.State.Running != nil || status.State.Terminated != nil
+	})
 }
 
 func (s *state) awaitJobs() *plan.Decision {

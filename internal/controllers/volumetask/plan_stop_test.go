@@ -41,6 +41,7 @@ func runningAt(t *testing.T, step volumetasks.Step, changes ...string) *running 
 	if step != volumetasks.Copying {
 		s.record.Stopped, s.record.Hold, s.record.Held = r.Now, 1, r.Now
 		r.live.Holds = []corev1.Pod{created[corev1.Pod](t, s.createHold(1).Actions[0])}
+		r.live.Holds[0].Status.StartTime = &metav1.Time{Time: r.Now}
 	}
 	r.record = s.record
 	return r
@@ -81,11 +82,35 @@ func TestHoldIsRenewedWithoutAGap(t *testing.T) {
 	r.live.Pods, r.Now = nil, r.Now.Add(renewAfter)
 	r.expect(t, "create Pod kube-system/slipway-hold-e3b98a4da3-2")
 	r.live.Holds = append(r.live.Holds, created[corev1.Pod](t, Plan(r.snapshot()).Actions[0]))
+	r.expect(t, "last pass")
+	r.live.Holds[1].Status.StartTime = &metav1.Time{Time: r.Now}
 	r.expect(t, `\"hold\":2`)
 	r.live.Holds[0].Status.Phase = corev1.PodFailed
 	r.expect(t, "its Pods were free to return")
 	r.record.Hold, r.record.Held = 2, r.Now
 	r.expect(t, "delete Pod kube-system/slipway-hold-e3b98a4da3-1")
+}
+
+func TestNodeThatRefusesTheHold(t *testing.T) {
+	r := runningAt(t, volumetasks.Stopping)
+	r.live.Holds[0].Status.StartTime = nil
+	r.expect(t, "Waiting waiting until Node a accepts")
+	refused := corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "DiskPressure"}
+	r.live.Holds[0].Status = refused
+	r.expect(t, "its source accepts no hold")
+	r = runningAt(t, volumetasks.Stopping, "Move}}", stopBackup)
+	r.live.Holds[0].Status = refused
+	r.expect(t, "Node a refuses further Pods: DiskPressure")
+}
+
+func TestRestoreOfMissingFoldersRemovesNone(t *testing.T) {
+	r := switched(t, "Move", "Restore, restore: {ifMissing: true}")
+	r.record.Step, r.live.Volumes = volumetasks.Cleaning, r.live.Volumes[:2]
+	r.expect(t, "checking the old copy")
+	r.Job = volumetasks.Job{Verb: volumetasks.ConfirmOld, Inputs: string(volumetasks.Cleaning), Ended: r.Now, Err: "missing"}
+	r.expect(t, "delete PersistentVolume pvc-1-old-")
+	r.Job.Err, r.live.Volumes[1].Annotations = "", nil
+	r.expect(t, "the missing folder is back on Machine a; the unused copy stays")
 }
 
 func TestHoldSparesOtherApplications(t *testing.T) {
@@ -134,10 +159,8 @@ func TestOperatorGetsTimeAfterACordon(t *testing.T) {
 	node.Spec.Unschedulable, node.Annotations = true, map[string]string{volumetasks.CordonAnnotation: "e3b98a4da3 false"}
 	r.expect(t, "reacts to the cordon")
 	r.Now = r.Now.Add(handOverTimeout)
-	r.Job = volumetasks.Job{Verb: volumetasks.FirstPass, Ended: r.Now}
 	r.expect(t, "never allows the stop")
-	r.record.Step = volumetasks.Reverting
-	r.live.Volumes = r.live.Volumes[:1]
+	r.Task.Spec.AllowOutage = true
 	r.expect(t, "/spec/unschedulable false")
 }
 

@@ -172,7 +172,11 @@ func (r *run) runHolds() map[string]bool {
 			r.sim.Logf("the hold %s expires", pod.Name)
 			store.MustModify(object, "status", func(content map[string]any) { content["status"] = map[string]any{"phase": "Failed"} })
 		default:
-			held[pod.Spec.NodeName] = true
+			if held[pod.Spec.NodeName] = true; pod.Status.StartTime == nil && r.instance(pod.Spec.NodeName).Running {
+				store.MustModify(object, "status", func(content map[string]any) {
+					content["status"] = map[string]any{"startTime": r.sim.Now.UTC().Format(time.RFC3339)}
+				})
+			}
 		}
 	}
 	return held

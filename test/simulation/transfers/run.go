@@ -153,7 +153,7 @@ func (r *run) onChange(_ *core.Simulation, before, after *unstructured.Unstructu
 	}
 	if step := r.absence; step != nil && record.Step == []volumetasks.Step{volumetasks.Stopping, volumetasks.Finishing}[step.Choice%2] {
 		r.absence = nil
-		r.sim.After(time.Duration(1-step.Choice%2)*time.Second, r.vanish)
+		r.sim.After(time.Duration(1-step.Choice%2)*2500*time.Millisecond, r.vanish)
 	}
 	if step := r.kill; step != nil && record.Step == Moments[step.Choice%len(Moments)] {
 		r.kill = nil

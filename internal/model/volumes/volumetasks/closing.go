@@ -11,8 +11,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// ClosingTimeout limits the time in which the controllers release the Pods of their tasks after a signal.
-const ClosingTimeout = 20 * time.Second
+// ClosingTimeout limits the time in which the controllers release the Pods of their tasks after a signal. A Pod without a controller
+// must end before it is created again, which takes up to 30 seconds by default.
+const ClosingTimeout = 40 * time.Second
 
 // HeldClaims names the claims of the tasks that hold Pods, with their Clusters.
 func HeldClaims(tasks []storagev1.VolumeTask) (list []string) {
@@ -34,6 +35,6 @@ func Releasing(claims []string) string {
 
 // NotReleased reports the HeldClaims after that wait.
 func NotReleased(claims []string) string {
-	return "The Pods of " + plan.JoinFirst(claims, 10, ", ") + " were not released. They return by themselves within two minutes, unless their volume " +
-		"was just being switched; then they return when the controllers run again."
+	return "The Pods of " + plan.JoinFirst(claims, 10, ", ") + " were not released. They return by themselves within two minutes. If their volume " +
+		"was just being switched, or if they have no controller and are still terminating, they return only when the controllers run again."
 }
