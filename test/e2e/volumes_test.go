@@ -101,10 +101,10 @@ func (w *workloadCluster) testVolumes(t *testing.T) {
 	w.expectFolders(t, 3)
 
 	m.applyVolumePolicy(`backups: {store: {folder: "` + folder + `"}, claims: [{match: default/copy, skip: true}, {match: "*/*", consistency: Freeze}]}`)
-	w.volume(t, "backup", "notes")
+	_, id, _ := strings.Cut(w.volume(t, "backup", "notes"), "default/notes as ") // the schedule may add a later one
 	m.applyVolumePolicy(`backups: {store: {folder: "` + folder + `"}, claims: [{match: "*/*", skip: true}]}`)
 	w.mustKubectl(t, "", "delete", "pod/notes", "pvc/notes", "pvc/index", "--timeout=2m")
-	expectParts(t, w.volume(t, "restore", "notes"), "default/index", "default/notes") // they were saved together
+	expectParts(t, w.volume(t, "restore", "notes", "--from", id[:8]), "default/index", "default/notes") // they were saved together
 	w.expectFolders(t, 3)
 }
 
