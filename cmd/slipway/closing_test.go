@@ -43,7 +43,7 @@ func TestControllersEndAfterReleasingPods(t *testing.T) {
 	}{
 		"nothing held":  {0, 0, "demo", ""},
 		"released":      {3 * time.Second, 3 * time.Second, "demo", "Releasing the stopped Pods of shop/data in Cluster team/demo first."},
-		"stuck":         {time.Hour, 20 * time.Second, "demo", "when the controllers run again."},
+		"stuck":         {time.Hour, volumetasks.ClosingTimeout, "demo", "when the controllers run again."},
 		"another shard": {time.Hour, 0, "other", ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
