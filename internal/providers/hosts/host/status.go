@@ -4,7 +4,8 @@ package host
 
 import (
 	"cmp"
-	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -12,10 +13,15 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 func findings(s Snapshot) []hostsv1.Finding {
 	facts, claim := s.Inspection.Facts, s.Host.Spec.Claim
+	var namespace shell.Words
+	if s.Host.Namespace != metav1.NamespaceDefault {
+		namespace = shell.Words(shell.Command(" -n %s", s.Host.Namespace))
+	}
 	claimError := func(message, remedy string) []hostsv1.Finding {
 		return []hostsv1.Finding{{Check: hostsv1.CheckClaim, Severity: hostsv1.SeverityError, Message: message, Remedy: remedy}}
 	}
@@ -24,14 +30,14 @@ func findings(s Snapshot) []hostsv1.Finding {
 		return []hostsv1.Finding{s.Inspection.Problem.Finding()}
 	case claim == nil && facts.ClaimID != "":
 		return claimError("the host has a claim that this Host does not know: "+cmp.Or(facts.ClaimOwner, facts.ClaimID),
-			fmt.Sprintf("delete that machine in its management cluster; if that is gone, run slipway host release %s --force", s.Host.Name))
+			shell.Command("delete that machine in its management cluster; if that is gone, run slipway host release %s%s --force", s.Host.Name, namespace))
 	case claim == nil:
 		return append(hosts.CheckFree(s.Host, facts, s.Others), trafficFindings(s)...)
 	case isReinstalled(s):
 		// The records of the Machines are all that a recovery knows about the lost volumes.
 		return append(claimError("the host was installed again or released elsewhere, and has nothing of its machine",
-			fmt.Sprintf("if the cluster has lost its API, add all its hosts, and run slipway recover cluster %[1]s; otherwise see slipway why cluster %[1]s",
-				claim.Cluster)), hosts.CheckFree(s.Host, facts, s.Others)...)
+			shell.Command("if the cluster has lost its API, add all its hosts, and run slipway recover cluster %s%s; otherwise see slipway why cluster %s%s",
+				claim.Cluster, namespace, claim.Cluster, namespace)), hosts.CheckFree(s.Host, facts, s.Others)...)
 	case hasClaimFile(s.Machine) && !hasClaim(s):
 		return claimError("the host has lost the claim of HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
 			"delete its Machine to replace it")
