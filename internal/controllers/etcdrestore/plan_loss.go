@@ -97,15 +97,22 @@ func giveUpDisks(s state, list []*clusterv1.Machine) (actions []plan.Action) {
 	return actions
 }
 
-// pendingVolumes continues with the volumes of a restore that a new one replaces.
+// pendingVolumes continues with the volumes of a restore that a new one replaces. A finished one has named its claims, and the Machines
+// that are younger than it have had data since.
 func pendingVolumes(s state, record restore.Record) *restore.Volumes {
-	switch {
-	case s.last != nil && s.last.Volumes != nil:
-		return &restore.Volumes{Since: s.last.Volumes.Since}
-	case len(record.Disks) > 0:
-		return &restore.Volumes{Since: record.ID}
+	var pending restore.Volumes
+	if s.last != nil && s.last.Volumes != nil {
+		if pending = *s.last.Volumes; s.last.Step == restore.Done {
+			pending.Since = 0
+		}
 	}
-	return nil
+	if len(record.Disks) > 0 {
+		pending.Since = cmp.Or(pending.Since, record.ID)
+	}
+	if pending.Since == 0 && len(pending.Claims) == 0 {
+		return nil
+	}
+	return &pending
 }
 
 // strandedClaims takes the claims from the restored data, because the store also has the backups of deleted ones. A new Machine may have
@@ -114,8 +121,8 @@ func strandedClaims(s state) *restore.Volumes {
 	pending, workload := restore.Volumes{Since: s.running.Volumes.Since}, s.Workload.Value
 	kept, fresh := map[string]bool{}, map[string]bool{}
 	for _, machine := range s.Machines {
-		if restoredBy, _ := strconv.ParseInt(machine.Annotations[clusterv1.RestoredEtcdAnnotation], 10, 64); restoredBy >= pending.Since ||
-			lifecycle.Created(machine).Unix() > pending.Since {
+		if restoredBy, _ := strconv.ParseInt(machine.Annotations[clusterv1.RestoredEtcdAnnotation], 10, 64); pending.Since != 0 &&
+			(restoredBy >= pending.Since || lifecycle.Created(machine).Unix() > pending.Since) {
 			fresh[machine.Spec.ProviderID] = true
 		} else if !isHostDeleted(machine) {
 			kept[cmp.Or(volumes.RecordOf(machine).Host, machine.Status.NodeRef.Name)] = true
@@ -128,8 +135,10 @@ func strandedClaims(s state) *restore.Volumes {
 	}
 	var all []string
 	for host, claims := range workload.Claims {
-		if !kept[host] {
-			all = append(all, claims...)
+		for _, claim := range claims {
+			if !kept[host] || slices.Contains(s.running.Volumes.Claims, claim) {
+				all = append(all, claim)
+			}
 		}
 	}
 	slices.Sort(all)
@@ -141,5 +150,6 @@ func strandedClaims(s state) *restore.Volumes {
 			pending.Claims = append(pending.Claims, claim)
 		}
 	}
+	pending.More = max(pending.More, s.running.Volumes.More)
 	return &pending
 }

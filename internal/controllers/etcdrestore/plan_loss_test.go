@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 )
@@ -38,6 +40,22 @@ func TestLostWorkersAndDisks(t *testing.T) {
 		addDisks(s, test.request, &p)
 		if got := fmt.Sprintf("workers %v, disks %v, unfenced %v", p.Workers, p.Disks, p.Unfenced); got != want {
 			t.Errorf("got %s; want %s", got, want)
+		}
+	}
+}
+
+// The Machine is younger than the earlier restore, which has left the claim a.
+func TestVolumesOfEarlierRestore(t *testing.T) {
+	machine := &clusterv1.Machine{}
+	machine.CreationTimestamp, machine.Spec.ProviderID, machine.Status.NodeRef.Name = metav1.Unix(200, 0), "id", "young"
+	for step, want := range map[restore.Step]string{restore.Done: "[shop/a shop/c]", restore.Registering: "[shop/a shop/b shop/c]"} {
+		s := newState(Snapshot{Cluster: &clusterv1.Cluster{}, Machines: []*clusterv1.Machine{machine}})
+		s.Workload.Value.Claims = map[string][]string{"young": {"shop/a", "shop/b"}, "gone": {"shop/c"}}
+		s.last = &restore.Record{ID: 100, Step: step, Volumes: &restore.Volumes{Since: 100, Claims: []string{"shop/a", "shop/deleted"}}}
+		s.running = &restore.Record{ID: 300}
+		s.running.Volumes = pendingVolumes(s, *s.running)
+		if got := fmt.Sprint(strandedClaims(s).Claims); got != want {
+			t.Errorf("after the step %s: got %s, want %s", step, got, want)
 		}
 	}
 }

@@ -126,7 +126,8 @@ type Record struct {
 
 // Volumes is the part of a restore that follows the step Done.
 type Volumes struct {
-	// Since is the ID of the restore that has given up the first disk. Younger Machines have none of the data.
+	// Since is the ID of the restore that has given up the first disk, or 0 if only Claims are left of a finished one.
+	// Younger Machines have none of the data.
 	Since int64 `json:"since"`
 	// Claims are in the restored cluster, and have lost their disks. More counts the ones that do not fit into the record.
 	Claims []string `json:"claims,omitempty"`
