@@ -93,7 +93,7 @@ func (j *job) runFrozen(ctx context.Context, machine string, s session) (protoco
 	if err != nil {
 		return disk, err
 	}
-	s.Freeze = &protocol.Freeze{For: j.FreezeFor, Limit: j.FreezeLimit, Reserve: disk.Free - volumetasks.Room(disk.Free, disk.Capacity)}
+	s.Freeze = &protocol.Freeze{For: j.FreezeFor, Limit: j.FreezeLimit, Reserve: disk.Free - volumetasks.SafeRoom(disk.Free, disk.Capacity)}
 	var asked atomic.Pointer[time.Time]
 	s.address = func() string {
 		asked.CompareAndSwap(nil, new(time.Now()))

@@ -30,7 +30,7 @@ func (j *job) drill(ctx context.Context) error {
 	disk, err := j.measure(ctx, machine) // it also removes the copy of a killed drill
 	if err != nil {
 		return err
-	} else if room := volumetasks.Room(disk.Free, disk.Capacity); room < backup.Bytes {
+	} else if room := volumetasks.SafeRoom(disk.Free, disk.Capacity); room < backup.Bytes {
 		return fmt.Errorf("the drill needs %s in %s, but Machine %s has room for %s; free space there", volumes.Size(backup.Bytes), protocol.VolumeFolder,
 			machine, volumes.Size(room))
 	}
@@ -45,7 +45,7 @@ func (j *job) drill(ctx context.Context) error {
 		return err
 	}
 	d := report.Drill
-	j.result.From, j.result.Figures = backup, []string{
+	j.result.Figures = []string{
 		fmt.Sprintf("backup %.8s is %s old", backup.ID, duration.HumanDuration(s.Age)),
 		fmt.Sprintf("%s with %s restored and verified in %s", counted(d.Files, "file"), volumes.Size(backup.Bytes), d.Took.Round(100*time.Millisecond)),
 		fmt.Sprintf("%d equal to the volume's", d.Equal), fmt.Sprintf("%d changed and %d added since", d.Files-d.Equal, d.New),

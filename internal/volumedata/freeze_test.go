@@ -112,7 +112,7 @@ func TestFreezeKeepsRoom(t *testing.T) {
 	agent, result := w.interrupt(pod)
 	var disk unix.Statfs_t
 	w.must(unix.Statfs(w.folders[0], &disk))
-	w.shell(`fallocate -l $2 "$1/../other"`, w.folders[0], fmt.Sprint(int64(disk.Bavail-disk.Blocks/20)*disk.Bsize))
+	w.shell(`fallocate -l $2 "$1/../other"`, w.folders[0], fmt.Sprint(int64(disk.Bavail-disk.Blocks/7)*disk.Bsize))
 	w.must(unix.Kill(agent, unix.SIGCONT))
 	result("the disk would fill up")
 	w.expectRunning()
@@ -139,7 +139,8 @@ func TestFrozenBackupsAreIncremental(t *testing.T) {
 	copy(page, "mapped 2")
 	w.shell(`cd "$1"; printf changed. >reset; touch -d 2020-01-01 reset; mv x z; mv y x; mv z y; sync -f .
 block=$(filefrag -v still | awk '$1 == "0:" {print $4 + 0}')
-printf hidden.. | dd of="$2" bs=$(stat -f -c %S .) seek=$block conv=notrunc,fsync status=none; dd if=still iflag=nocache count=0 status=none; grep -q hidden still`,
+printf hidden.. | dd of="$2" bs=$(stat -f -c %S .) seek=$block conv=notrunc,fsync status=none
+dd if=still iflag=nocache count=0 status=none; grep -q hidden still`,
 		w.folders[0], w.root+"disk")
 	result := w.backup()("")
 	for name, want := range map[string]string{"count": "mapped 2", "reset": "changed.", "x/file": "y/file  ", "still": "still   "} {

@@ -108,7 +108,8 @@ func (w *frozenWorld) start(driver, script string) testPod {
 		"systemd":  "/kubepods.slice/kubepods-besteffort.slice/kubepods-besteffort-pod" + id[:8] + "_" + id[8:] + ".slice",
 		"none":     "/system.slice/" + id,
 	}[driver]
-	container := exec.Command("sh", "-ec", `echo $$ >"$0/cgroup.procs"; exec unshare -m sh -ec "$@"`, pod+"/container", script, os.Args[0], w.folders[0], w.folders[1])
+	container := exec.Command("sh", "-ec", `echo $$ >"$0/cgroup.procs"; exec unshare -m sh -ec "$@"`,
+		pod+"/container", script, os.Args[0], w.folders[0], w.folders[1])
 	container.Dir = w.TempDir()
 	w.must(os.MkdirAll(pod+"/container", 0o755), os.Mkdir(container.Dir+"/a", 0o700), os.Mkdir(container.Dir+"/b", 0o700))
 	output, err := container.StdoutPipe()

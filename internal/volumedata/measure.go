@@ -36,19 +36,31 @@ func (j *job) prepare(ctx context.Context) error {
 	for _, size := range j.result.Sizes {
 		needed += size
 	}
+	var err error
+	j.result.Machine, err = chooseTarget(j.Run.Machines, needed, func(machine string) (protocol.VolumeReport, error) { return j.measure(ctx, machine) })
+	return err
+}
+
+// chooseTarget prefers a Machine on which the data can cause no eviction.
+func chooseTarget(machines []string, needed int64, measure func(machine string) (protocol.VolumeReport, error)) (tight string, _ error) {
 	var reasons []string
-	for _, machine := range j.Run.Machines {
-		disk, err := j.measure(ctx, machine)
-		if room := volumetasks.Room(disk.Free, disk.Capacity); err == nil && room < needed {
-			err = fmt.Errorf("Machine %s has room for %s", machine, volumes.Size(room))
+	for _, machine := range machines {
+		disk, err := measure(machine)
+		switch room := volumetasks.Room(disk.Free, disk.Capacity); {
+		case err != nil:
+			reasons = append(reasons, err.Error())
+		case room < needed:
+			reasons = append(reasons, fmt.Sprintf("Machine %s has room for %s", machine, volumes.Size(room)))
+		case volumetasks.SafeRoom(disk.Free, disk.Capacity) >= needed:
+			return machine, nil
+		default:
+			tight = cmp.Or(tight, machine)
 		}
-		if err == nil {
-			j.result.Machine = machine
-			return nil
-		}
-		reasons = append(reasons, err.Error())
 	}
-	return fmt.Errorf("the data needs %s in %s, but %s; free space, or add a Machine", volumes.Size(needed), protocol.VolumeFolder,
+	if tight != "" {
+		return tight, nil
+	}
+	return "", fmt.Errorf("the data needs %s in %s, but %s; free space, or add a Machine", volumes.Size(needed), protocol.VolumeFolder,
 		plan.JoinFirst(reasons, 3, "; "))
 }
 

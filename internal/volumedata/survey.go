@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,6 +17,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
@@ -71,7 +71,7 @@ func (j *job) surveyMachine(ctx context.Context, workload client.Reader, name st
 	host := volumes.RecordOf(machine).Host
 	for i := range all {
 		// The agent refuses a job with any other folder.
-		if volume, _ := volumes.From(&all[i]); volume.InUse() && volumes.HostOf(&all[i]) == host && isOwnFolder(volumes.FolderOf(&all[i])) {
+		if volume, _ := volumes.From(&all[i]); volume.InUse() && volumes.HostOf(&all[i]) == host && volumetasks.IsOwnFolder(volumes.FolderOf(&all[i])) {
 			own = append(own, &all[i])
 		}
 	}
@@ -100,11 +100,6 @@ func (j *job) surveyMachine(ctx context.Context, workload client.Reader, name st
 		found[volume.Name] = volumes.Usage{Bytes: report.Sizes[i], Pods: usersOf(volume.Spec.ClaimRef, pods.Items)}
 	}
 	return nil
-}
-
-func isOwnFolder(folder string) bool {
-	name, found := strings.CutPrefix(folder, protocol.VolumeFolder+"/"+protocol.VolumePrefix)
-	return found && !strings.Contains(name, "/")
 }
 
 func foldersOf(list []*corev1.PersistentVolume) (folders []string) {

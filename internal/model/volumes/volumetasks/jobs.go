@@ -127,3 +127,12 @@ func Room(free, capacity int64) int64 {
 	}
 	return max(free-1<<30, 0) // its kubelet has another limit, or the volumes have a disk of their own
 }
+
+// SafeRoom is Room for a disk that may also have the images, of which a kubelet wants 15 % free. It keeps 17 %, and near the limit half
+// of the distance to it. A disk that is below the limit already evidently does not have it.
+func SafeRoom(free, capacity int64) int64 {
+	if above := free - capacity/100*15; above >= 0 {
+		return max(above-capacity/50, above/2)
+	}
+	return Room(free, capacity)
+}

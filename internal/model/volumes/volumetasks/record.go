@@ -149,13 +149,15 @@ func (r Record) Valid() bool {
 // valid accepts only the folders of Slipway's provisioner. The author of a task can give it a record, from which the controllers create
 // PersistentVolumes.
 func (v Volume) valid() bool {
-	isFolder := func(folder string) bool {
-		name, found := strings.CutPrefix(folder, manifests.VolumesDir+"/pvc-")
-		return found && !strings.Contains(name, "/")
-	}
 	described, _ := volumes.From(&v.Old)
-	return v.Old.Spec.ClaimRef != nil && !described.Foreign && (v.Folder == "" || isFolder(v.Folder)) &&
-		(v.Old.UID == "" || isFolder(volumes.FolderOf(&v.Old)))
+	return v.Old.Spec.ClaimRef != nil && !described.Foreign && (v.Folder == "" || IsOwnFolder(v.Folder)) &&
+		(v.Old.UID == "" || IsOwnFolder(volumes.FolderOf(&v.Old)))
+}
+
+// IsOwnFolder reports whether a path is that of a volume of Slipway's provisioner.
+func IsOwnFolder(folder string) bool {
+	name, found := strings.CutPrefix(folder, manifests.VolumesDir+"/pvc-")
+	return found && !strings.Contains(name, "/")
 }
 
 // RecordOf returns the record of a task. The status is the evidence of a removed one, without which a restore would run twice.
