@@ -134,7 +134,8 @@ func (t *tool) followRestore(ctx context.Context, m *managementCluster, cluster 
 	// The volumes do not need all Machines.
 	if record.Volumes != nil && ctx.Err() == nil {
 		tasks := localvolumes.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}
-		failure := recovery.RestoreVolumes(ctx, tasks, func(summary string) { p.println("%s.", summary) })
+		connect := func(ctx context.Context) (client.Reader, error) { return t.workloadReader(ctx, m, cluster) }
+		failure := recovery.RestoreVolumes(ctx, tasks, connect, func(summary string) { p.println("%s.", summary) })
 		if err = errors.Join(err, failure); failure != nil {
 			p.failTask()
 		}

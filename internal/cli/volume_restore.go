@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -140,19 +141,24 @@ func (t *tool) planVolumeRestore(
 ) (none localvolumes.Restore, _ error) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
-	kubeconfig, err := operations.ReadKubeconfig(ctx, m.client, tasks.Cluster)
-	if err != nil {
-		return none, err
-	}
-	config, err := t.wiring.WorkloadConfig(t.newPlanner(m, planFlags{}).Route(ctx, client.ObjectKeyFromObject(tasks.Cluster), kubeconfig))
-	if err != nil {
-		return none, err
-	}
-	workload, err := client.New(config, client.Options{})
+	workload, err := t.workloadReader(ctx, m, tasks.Cluster)
 	if err != nil {
 		return none, err
 	}
 	return tasks.PlanRestore(ctx, workload, wanted)
+}
+
+// workloadReader stays connected until the context ends.
+func (t *tool) workloadReader(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster) (client.Reader, error) {
+	kubeconfig, err := operations.ReadKubeconfig(ctx, m.client, cluster)
+	if err != nil {
+		return nil, err
+	}
+	config, err := t.wiring.WorkloadConfig(t.newPlanner(m, planFlags{}).Route(ctx, client.ObjectKeyFromObject(cluster), kubeconfig))
+	if err != nil {
+		return nil, err
+	}
+	return client.New(config, client.Options{})
 }
 
 func (t *tool) printVolumeRestore(restore localvolumes.Restore) (err error) {

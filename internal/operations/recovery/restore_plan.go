@@ -61,7 +61,7 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	if len(p.Disks) == 0 {
 		return p, nil
 	}
-	groups, hasPolicy, err := newestBackups(ctx, c, cluster)
+	backups, hasPolicy, err := volumeBackups(ctx, c, cluster)
 	switch known := slices.ContainsFunc(p.named(p.Disks), volumes.HasData); {
 	case err != nil && known:
 		return p, err
@@ -70,7 +70,10 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	case !hasPolicy && known:
 		p.Notes = append(p.Notes, "No VolumePolicy has backups. If there was one, first restore a backup of the management cluster that has it.")
 	}
-	p.assign(groups)
+	p.assign(localvolumes.Newest(backups))
+	for _, split := range (localvolumes.Tasks{Cluster: cluster}).Splits(backups, p.groups, "") {
+		p.Notes = append(p.Notes, split+".")
+	}
 	key := client.ObjectKey{Namespace: cluster.Namespace, Name: volumetasks.KeyName(cluster.Name)}
 	if len(p.groups) > 0 && apierrors.IsNotFound(c.Get(ctx, key, &corev1.Secret{})) {
 		p.Notes = append(p.Notes, "No volume can return yet: "+volumetasks.MissingKey(cluster.Name)+".")

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/util/retry"
@@ -22,8 +23,8 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// newestBackups never takes a store that cannot be read for an empty one.
-func newestBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (groups [][]volumetasks.Backup, hasPolicy bool, _ error) {
+// volumeBackups never takes a store that cannot be read for an empty one.
+func volumeBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (_ []volumetasks.Backup, hasPolicy bool, _ error) {
 	policies := &storagev1.VolumePolicyList{}
 	err := c.List(ctx, policies, client.InNamespace(cluster.Namespace))
 	if meta.IsNoMatchError(err) || err == nil && !slices.ContainsFunc(policies.Items, func(p storagev1.VolumePolicy) bool { return p.Spec.Backups != nil }) {
@@ -33,7 +34,7 @@ func newestBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Clus
 	if err != nil {
 		return nil, true, fmt.Errorf("list the backups of its volumes: %w; run the command on a machine that reaches their store", err)
 	}
-	return localvolumes.Newest(list), true, nil
+	return list, true, nil
 }
 
 func onlyClaims(groups [][]volumetasks.Backup, wanted func(claim string) bool) (kept [][]volumetasks.Backup) {
@@ -47,7 +48,7 @@ func onlyClaims(groups [][]volumetasks.Backup, wanted func(claim string) bool) (
 
 // RestoreVolumes brings back the claims whose disks a finished restore of etcd has given up, and does nothing before its end. It overwrites
 // no data, so it can be repeated. report gets a sentence without its period for each result.
-func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, report func(string)) error {
+func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, connect Connect, report func(string)) error {
 	cluster := &clusterv1.Cluster{}
 	if err := tasks.Client.Get(ctx, client.ObjectKeyFromObject(tasks.Cluster), cluster); err != nil {
 		return err
@@ -56,26 +57,68 @@ func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, report func(s
 	if record == nil || record.Step != restore.Done || record.Volumes == nil || len(record.Volumes.Claims) == 0 {
 		return nil
 	}
-	groups, _, err := newestBackups(ctx, tasks.Client, cluster)
+	list, _, err := volumeBackups(ctx, tasks.Client, cluster)
 	if err != nil {
 		return err
 	}
+	tasks.Cluster = cluster
 	claims := record.Volumes.Claims
-	tasks.Cluster, groups = cluster, onlyClaims(groups, func(claim string) bool { return slices.Contains(claims, claim) })
-	saved := localvolumes.Claims(slices.Concat(groups...))
-	if lost := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return slices.Contains(saved, claim) }); len(lost) > 0 {
-		report("Lost without a backup: " + strings.Join(lost, ", ") + ". Their Pods wait; to start them without this data, delete these claims and their Pods")
+	if states := readStates(ctx, tasks, connect); states != nil { // the user may have deleted some since
+		claims = slices.DeleteFunc(claims, func(claim string) bool { return states[claim] == "" })
 	}
+	groups := onlyClaims(localvolumes.Newest(list), func(claim string) bool { return slices.Contains(claims, claim) })
+	saved := localvolumes.Claims(slices.Concat(groups...))
 	if len(groups) > 0 {
-		if err := tasks.RestoreAll(ctx, groups, storagev1.RestoreOptions{IfMissing: true}, report); err != nil {
-			return err
+		err = tasks.RestoreAll(ctx, groups, storagev1.RestoreOptions{IfMissing: true}, report)
+	}
+	// By now the controllers have had time to look for the folders on the new Machines.
+	if unsaved := slices.DeleteFunc(claims, func(claim string) bool { return slices.Contains(saved, claim) }); len(unsaved) > 0 {
+		for _, note := range unsavedNotes(cluster, unsaved, readStates(ctx, tasks, connect)) {
+			report(note)
 		}
+	}
+	if err != nil {
+		return err
 	}
 	if more := record.Volumes.More; more > 0 {
 		report(fmt.Sprintf("%d more claims have lost their disks. Restore them with: %s", more,
 			shell.Command("slipway volume restore --missing --cluster %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))))
 	}
 	return checkPods(ctx, tasks.Client, cluster, saved)
+}
+
+// Connect returns a reader of the workload cluster, which works until the context ends.
+type Connect func(context.Context) (client.Reader, error)
+
+// readStates returns nil if this machine cannot read the claims, which the tasks do not need.
+func readStates(ctx context.Context, tasks localvolumes.Tasks, connect Connect) (states map[string]localvolumes.State) {
+	ctx, disconnect := context.WithTimeout(ctx, 30*time.Second)
+	defer disconnect()
+	if workload, err := connect(ctx); err == nil {
+		states, _, _ = tasks.States(ctx, workload)
+	}
+	return states
+}
+
+// unsavedNotes advises a deletion only where it loses nothing. A data disk can survive its host, and a user can create a claim again.
+func unsavedNotes(cluster *clusterv1.Cluster, claims []string, states map[string]localvolumes.State) (notes []string) {
+	var lost, others []string
+	for _, claim := range claims {
+		if states[claim].IsLost() {
+			lost = append(lost, claim)
+		} else {
+			others = append(others, claim)
+		}
+	}
+	if len(lost) > 0 {
+		notes = append(notes, "Lost without a backup: "+strings.Join(lost, ", ")+
+			". Their Pods wait; to start them without this data, delete these claims and their Pods")
+	}
+	if len(others) > 0 {
+		notes = append(notes, fmt.Sprintf("Without a backup, but not seen to be lost: %s. If their Pods wait, `%s` shows whether their folders are missing",
+			strings.Join(others, ", "), shell.Command("slipway volume list %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))))
+	}
+	return notes
 }
 
 // checkPods keeps a repeated command from reporting success because the data is there, while the application does not run on it.

@@ -36,7 +36,7 @@ type Backup struct {
 	Metadata
 	// Repaired is true if restic has rewritten the snapshot, which may then lack files.
 	Repaired bool `json:"repaired,omitempty"`
-	// With names the claims that were saved together with this one. FillWith derives it from a list.
+	// With names the claims that were saved together with this one. The descriptions of earlier versions lack it; see FillWith.
 	With []string `json:"with,omitempty"`
 }
 
@@ -81,14 +81,14 @@ func Together(a, b Backup) bool {
 		(a.Claim == b.Claim || a.Consistency != storagev1.ConsistencyNone)
 }
 
-// FillWith sets With in the backups of a cluster.
+// FillWith adds to With what the backups of a cluster show.
 func FillWith(list []Backup) {
 	byTime := map[int64][]Backup{}
 	for _, b := range list {
 		byTime[b.Time.UnixNano()] = append(byTime[b.Time.UnixNano()], b)
 	}
 	for i, b := range list {
-		var with []string
+		with := slices.Clone(b.With)
 		for _, other := range byTime[b.Time.UnixNano()] {
 			if other.Claim != b.Claim && Together(b, other) {
 				with = append(with, other.Claim)
@@ -101,9 +101,15 @@ func FillWith(list []Backup) {
 
 // BackupOf describes the backup of a volume in a task.
 func BackupOf(record Record, volume Volume) Backup {
+	var with []string
+	for _, other := range record.Volumes {
+		if other.Claim() != volume.Claim() {
+			with = append(with, other.Claim())
+		}
+	}
 	spec := volume.Old.Spec
 	return Backup{
-		ID: volume.Backup, Claim: volume.Claim(), Time: record.Saved, Consistency: record.Consistency, Bytes: volume.Bytes,
+		ID: volume.Backup, Claim: volume.Claim(), Time: record.Saved, Consistency: record.Consistency, Bytes: volume.Bytes, With: with,
 		Volume: volume.Old.Name, StorageClass: spec.StorageClassName, Capacity: spec.Capacity, AccessModes: spec.AccessModes, Metadata: volume.Metadata,
 	}
 }

@@ -61,9 +61,17 @@ func (t Tasks) runAll(ctx context.Context, title string, parts []part, done func
 		})
 	}
 	if running.Wait(); ctx.Err() != nil {
-		failures = append(failures, errors.New("interrupted; the tasks that have begun continue, and the same command does the rest"))
+		failures = append(failures, errors.New("interrupted; the tasks that have begun continue"))
 	}
 	return errors.Join(failures...)
+}
+
+// withRepetition completes the error of a batch that can be repeated.
+func withRepetition(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w, and the same command does the rest", err)
+	}
+	return err
 }
 
 func (b *batch) run(ctx context.Context, i int) error {

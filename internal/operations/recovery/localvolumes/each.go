@@ -44,5 +44,5 @@ func (t Tasks) RunOnAll(ctx context.Context, action storagev1.Action, done func(
 	if len(parts) == 0 {
 		return fmt.Errorf("no volume of Cluster %s has a backup; see: %s", t.Cluster.Name, backupsCommand(cluster))
 	}
-	return t.runAll(ctx, map[storagev1.Action]string{storagev1.Drill: "Drilling", storagev1.Prune: "Pruning"}[action], parts, done)
+	return withRepetition(ctx, t.runAll(ctx, map[storagev1.Action]string{storagev1.Drill: "Drilling", storagev1.Prune: "Pruning"}[action], parts, done))
 }

@@ -40,6 +40,9 @@ const (
 
 func (s State) keepsData() bool { return s == HasData || s == Unreachable }
 
+// IsLost reports whether a claim has a volume whose data was seen to be gone.
+func (s State) IsLost() bool { return s == NoMachine || s == NoFolder }
+
 var validPattern = regexp.MustCompile(`^[a-z0-9*-]+/[a-z0-9.*-]+$`)
 
 // Selection names the claims of a restore of many.
@@ -87,16 +90,9 @@ func (t Tasks) PlanRestore(ctx context.Context, workload client.Reader, wanted S
 	if !wanted.Missing && !slices.ContainsFunc(Claims(list), wanted.matches) {
 		return Restore{}, fmt.Errorf("no claim with a backup matches %s; see: %s", wanted.Pattern, backupsCommand(from))
 	}
-	machines, err := t.machines(ctx)
-	claims, all := &corev1.PersistentVolumeClaimList{}, &corev1.PersistentVolumeList{}
-	if err := cmp.Or(err, workload.List(ctx, claims), workload.List(ctx, all)); err != nil {
-		return Restore{}, fmt.Errorf("read the claims of Cluster %s: %w", t.Cluster.Name, err)
-	}
-	states, bound := map[string]State{}, map[string]string{}
-	for _, claim := range claims.Items {
-		if name := claim.Namespace + "/" + claim.Name; claim.DeletionTimestamp == nil {
-			states[name], bound[name] = stateOf(name, claim.Spec.VolumeName, all.Items, machines), claim.Spec.VolumeName
-		}
+	states, bound, err := t.States(ctx, workload)
+	if err != nil {
+		return Restore{}, err
 	}
 	if wanted.Missing { // a claim gets the data of its own volume, if that has a backup
 		own := map[string]bool{}
@@ -106,6 +102,22 @@ func (t Tasks) PlanRestore(ctx context.Context, workload client.Reader, wanted S
 		list = slices.DeleteFunc(list, func(b volumetasks.Backup) bool { return own[b.Claim] && b.Volume != bound[b.Claim] })
 	}
 	return t.planRestore(list, states, wanted), nil
+}
+
+// States returns the state of each claim of the cluster, and the name of its volume.
+func (t Tasks) States(ctx context.Context, workload client.Reader) (states map[string]State, bound map[string]string, _ error) {
+	machines, err := t.machines(ctx)
+	claims, all := &corev1.PersistentVolumeClaimList{}, &corev1.PersistentVolumeList{}
+	if err := cmp.Or(err, workload.List(ctx, claims), workload.List(ctx, all)); err != nil {
+		return nil, nil, fmt.Errorf("read the claims of Cluster %s: %w", t.Cluster.Name, err)
+	}
+	states, bound = map[string]State{}, map[string]string{}
+	for _, claim := range claims.Items {
+		if name := claim.Namespace + "/" + claim.Name; claim.DeletionTimestamp == nil {
+			states[name], bound[name] = stateOf(name, claim.Spec.VolumeName, all.Items, machines), claim.Spec.VolumeName
+		}
+	}
+	return states, bound, nil
 }
 
 func backupsCommand(cluster client.ObjectKey) string {
@@ -150,6 +162,7 @@ func (t Tasks) planRestore(list []volumetasks.Backup, states map[string]State, w
 			t.planGroup(&r, group, wanted)
 		}
 	}
+	r.Notes = append(r.Notes, t.Splits(list, r.Groups, wanted.FromCluster)...)
 	for _, b := range slices.Concat(r.Groups...) {
 		if at := slices.IndexFunc(list, func(old volumetasks.Backup) bool { return old.Claim == b.Claim && old.Volume != b.Volume }); at >= 0 {
 			r.Notes = append(r.Notes, fmt.Sprintf("%s has had another volume, whose last backup is %.8s (%s)", b.Claim, list[at].ID, volumes.Size(list[at].Bytes)))
@@ -157,7 +170,7 @@ func (t Tasks) planRestore(list []volumetasks.Backup, states map[string]State, w
 	}
 	saved := Claims(list)
 	for _, claim := range slices.Sorted(maps.Keys(states)) {
-		if state := states[claim]; (state == NoMachine || state == NoFolder) && wanted.matches(claim) && !slices.Contains(saved, claim) {
+		if state := states[claim]; state.IsLost() && wanted.matches(claim) && !slices.Contains(saved, claim) {
 			r.Refusals = append(r.Refusals, fmt.Errorf("%s has %s, and no backup", claim, state))
 		}
 	}
@@ -168,20 +181,17 @@ func (t Tasks) planGroup(r *Restore, group []volumetasks.Backup, wanted Selectio
 	claims := Claims(group)
 	kept := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return !r.StateOf(claim).keepsData() })
 	lost := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return r.StateOf(claim).keepsData() })
-	overwrite := t.RestoreCommand(storagev1.VolumeTaskSpec{Claim: claims[0], Restore: storagev1.RestoreOptions{
-		FromCluster: wanted.FromCluster, ID: group[0].ID, Overwrite: true, Together: len(claims) > 1,
-	}})
+	overwrite := t.togetherCommand(group[0], wanted.FromCluster)
 	switch {
 	case wanted.Overwrite || len(kept) == 0:
 		r.Groups = append(r.Groups, group)
 	case len(lost) > 0:
-		r.Refusals = append(r.Refusals, fmt.Errorf("%s was saved together with %s, which has data that would not fit the backup. To give that data up, run: %s",
-			strings.Join(lost, ", "), strings.Join(kept, ", "), overwrite))
+		r.Refusals = append(r.Refusals, errors.New(unfit(lost, kept, overwrite)))
 	case r.StateOf(kept[0]) == Unreachable:
 		r.Refusals = append(r.Refusals, fmt.Errorf("the machine of %s is not ready, and may still have the data. To give that up, run: %s",
 			strings.Join(kept, ", "), overwrite))
 	case !wanted.Missing:
-		r.Notes = append(r.Notes, "Skipped "+strings.Join(kept, ", ")+": the data is there, and only --overwrite replaces it")
+		r.Notes = append(r.Notes, skippedNote(kept))
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 var demo = &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
 
 // backups reads words such as a2, the claim a at the hour 2. After that, "-" is an empty volume, "'" an earlier one, and "n" the consistency None.
+// "+b" is a description that names the claim b.
 func backups(words string) (list []volumetasks.Backup) {
 	for word := range strings.FieldsSeq(words) {
 		b := volumetasks.Backup{
@@ -38,6 +39,9 @@ func backups(words string) (list []volumetasks.Backup) {
 		}
 		if strings.HasSuffix(word, "n") {
 			b.Consistency = storagev1.ConsistencyNone
+		}
+		if _, with, found := strings.Cut(word, "+"); found {
+			b.With = []string{"shop/" + with}
 		}
 		list = append(list, b)
 	}
@@ -58,14 +62,18 @@ func names(groups [][]volumetasks.Backup) string {
 
 func TestNewest(t *testing.T) {
 	for list, want := range map[string]string{
-		"a1 b1 b2 a2 c1":  "a2b2 c1",
-		"a1n b1n":         "a1 b1",
-		"a3 c3 a2 b2":     "a3c3 b2",
-		"a3- a2- a1'":     "a1",
-		"a2- a1":          "a2",
-		"a2 a1'":          "a2",
-		"a2- b2 a1' b1":   "a2b2",
-		"a2- b2- a1' b1'": "a1b1",
+		"a1 b1 b2 a2 c1":      "a2b2 c1",
+		"a1n b1n":             "a1 b1",
+		"a3 c3 a2 b2":         "a3c3 b2",
+		"a3- a2- a1'":         "a1",
+		"a2- a1":              "a2",
+		"a2 a1'":              "a2",
+		"a2- b2 a1' b1":       "a2b2",
+		"a2- b2- a1' b1'":     "a1b1",
+		"a2+b a1 b1":          "a1b1",
+		"a3+b a2+b a1+b b1+a": "a1b1",
+		"a2+b a1":             "a2",
+		"b2 a1 b1":            "b2 a1",
 	} {
 		if got := names(Newest(backups(list))); got != want {
 			t.Errorf("%s: got %s, want %s", list, got, want)
@@ -96,10 +104,13 @@ func TestPlanRestore(t *testing.T) {
 }
 
 // controller is a management cluster whose tasks copy for a minute, and start for another. The claim c has data, d fails, and e is blocked.
+// a and b are saved together, except in the backup b6.
 type controller struct {
 	client.Client
 	mu    sync.Mutex
 	tasks []storagev1.VolumeTask
+	// full are the claims that a task with IfMissing finds to have data.
+	full []string
 }
 
 func (c *controller) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
@@ -107,6 +118,17 @@ func (c *controller) Create(_ context.Context, object client.Object, _ ...client
 	defer c.mu.Unlock()
 	task := object.(*storagev1.VolumeTask)
 	task.Name, task.CreationTimestamp = fmt.Sprint(len(c.tasks)), metav1.Now()
+	claims := []string{task.Spec.Claim}
+	if task.Spec.Restore.FromClaim == "" && (task.Spec.Claim == "shop/a" || task.Spec.Claim == "shop/b") && task.Spec.Restore.ID != "b6" {
+		claims = append(claims, "shop/a", "shop/b")
+	}
+	if at := slices.IndexFunc(claims, func(claim string) bool { return claim == "shop/c" || slices.Contains(c.full, claim) }); at >= 0 {
+		task.Status = storagev1.VolumeTaskStatus{Step: string(volumetasks.Checking), Blocked: true, Message: "the claim " + claims[at] + " has data on Machine m"}
+		task.Status.Conditions = &[]metav1.Condition{{Type: storagev1.SucceededCondition, Reason: storagev1.ClaimHasDataReason}}
+	} else if task.Spec.Restore.IfMissing {
+		c.full = append(c.full, claims...)
+	}
+	task.Finalizers = claims // for advanced
 	c.tasks = append(c.tasks, *task)
 	return nil
 }
@@ -131,17 +153,19 @@ func (c *controller) Get(_ context.Context, key client.ObjectKey, object client.
 
 func advanced(task storagev1.VolumeTask) storagev1.VolumeTask {
 	step := []volumetasks.Step{volumetasks.Copying, volumetasks.Starting, volumetasks.Succeeded}[min(time.Since(task.CreationTimestamp.Time)/time.Minute, 2)]
-	switch task.Spec.Claim {
-	case "shop/c":
-		task.Status = storagev1.VolumeTaskStatus{Step: string(volumetasks.Checking), Blocked: true, Message: "it has data"}
-		task.Status.Conditions = &[]metav1.Condition{{Type: storagev1.SucceededCondition, Reason: storagev1.ClaimHasDataReason}}
+	if task.Status.Blocked {
 		return task
-	case "shop/d":
+	} else if task.Spec.Claim == "shop/d" {
 		step = volumetasks.Failed
 	}
-	volume := volumetasks.Volume{Old: corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{}}}}
-	volume.Old.Annotations = map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner}
-	task.Annotations = map[string]string{volumetasks.RecordAnnotation: records.Encode(volumetasks.Record{Step: step, Volumes: []volumetasks.Volume{volume}})}
+	record := volumetasks.Record{Step: step}
+	for _, claim := range task.Finalizers {
+		var volume volumetasks.Volume
+		volume.Old.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: strings.TrimPrefix(claim, "shop/")}
+		volume.Old.Annotations = map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner}
+		record.Volumes = append(record.Volumes, volume)
+	}
+	task.Annotations = map[string]string{volumetasks.RecordAnnotation: records.Encode(record)}
 	task.Status = storagev1.VolumeTaskStatus{Step: string(step), Blocked: task.Spec.Claim == "shop/e", Message: "result of " + task.Spec.Restore.ID}
 	return task
 }
@@ -188,4 +212,64 @@ func TestRepeatedOverwriteRestoresNothingTwice(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNoLostClaimIsSkipped(t *testing.T) {
+	for _, test := range []struct{ list, full, want string }{
+		{"b6 a1 b1", "", "[result of b6 result of a1] <nil>"},
+		{"b6 a1 b1", "shop/b", "result of a1] <nil>"},
+		{"a1 b1", "shop/a shop/b", "[Skipped shop/a, shop/b: the data is there, and only --overwrite replaces it] <nil>"},
+		{"a1 b1", "shop/a", "run: slipway volume restore shop/b --cluster demo --from b1 --overwrite --together"},
+		{"a1 b1", "shop/b", "run: slipway volume restore shop/a --cluster demo --from a1 --overwrite --together"},
+		{"a1 b1 x1", "", "[result of a1 result of x1] <nil>"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var done []string
+			err := Tasks{Client: &controller{full: strings.Fields(test.full)}, Cluster: demo}.RestoreAll(t.Context(), Newest(backups(test.list)),
+				storagev1.RestoreOptions{IfMissing: true}, func(summary string) { done = append(done, summary) })
+			if got := fmt.Sprint(done, err); !strings.HasSuffix(got, test.want) {
+				t.Errorf("%+v: got %s", test, got)
+			}
+		})
+	}
+}
+
+func TestPlanNamesSplits(t *testing.T) {
+	for list, want := range map[string]string{
+		"b2 a1 b1": "shop/b, which has a newer backup, so their data may not fit. `slipway volume restore shop/a --cluster demo --from a1 --overwrite --together`",
+		"a2+b b1":  "shop/b, whose backup of that time is missing",
+	} {
+		r := Tasks{Cluster: demo}.planRestore(backups(list), nil, Selection{Pattern: "shop/*"})
+		if len(r.Notes) != 1 || !strings.HasPrefix(r.Notes[0], "shop/a was saved together with "+want) {
+			t.Errorf("%s: got %q", list, r.Notes)
+		}
+	}
+}
+
+func TestHalfPublishedBackupNamesItsGroup(t *testing.T) {
+	record := volumetasks.Record{Consistency: storagev1.ConsistencyFreeze, Volumes: make([]volumetasks.Volume, 2)}
+	for i, name := range []string{"a", "b"} {
+		record.Volumes[i].Old.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "shop", Name: name}
+	}
+	if with := Newest([]volumetasks.Backup{volumetasks.BackupOf(record, record.Volumes[0])})[0][0].With; !slices.Equal(with, []string{"shop/b"}) {
+		t.Errorf("got %v", with)
+	}
+}
+
+func TestInterruptedOverwriteNamesTheRest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		c, groups := &controller{}, Newest(backups("a5 b5 f4 g3 h2 i1"))
+		text := fmt.Sprint(Tasks{Client: c, Cluster: demo}.RestoreAll(ctx, groups, storagev1.RestoreOptions{Overwrite: true}, func(string) {}))
+		for _, group := range groups {
+			begun := slices.ContainsFunc(c.tasks, func(task storagev1.VolumeTask) bool { return task.Spec.Claim == group[0].Claim })
+			if begun == strings.Contains(text, fmt.Sprintf("restore %s --cluster demo --from %s --overwrite", group[0].Claim, group[0].ID)) {
+				t.Errorf("the task of %s has begun: %t; got %s", group[0].Claim, begun, text)
+			}
+		}
+		if strings.Contains(text, "same command") || strings.Count(text, "slipway") != len(groups)-parallel {
+			t.Errorf("got %s", text)
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -92,32 +93,48 @@ func (t Tasks) command(verb, claim string) string {
 }
 
 // hasDataError is the refusal of a restore that would overwrite data.
-type hasDataError struct{ error }
+type hasDataError struct {
+	error
+	// claim has the data. It is the task's own unless that has none.
+	claim string
+}
+
+var claimWithData = regexp.MustCompile(`the claim (\S+) has data`)
 
 // Run returns the summary of a task. A command that is repeated after an interruption follows the first one's task.
 func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, error) {
-	open, err := t.open(ctx, spec.Claim)
+	task, err := t.start(ctx, spec)
 	if err != nil {
 		return "", err
+	}
+	return t.await(ctx, task)
+}
+
+func (t Tasks) start(ctx context.Context, spec storagev1.VolumeTaskSpec) (*storagev1.VolumeTask, error) {
+	open, err := t.open(ctx, spec.Claim)
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
 	}
 	task := volumetasks.New(t.Cluster, volumetasks.ByCommand, spec)
 	task.GenerateName = fmt.Sprintf("%.45s-%s-", t.Cluster.Name, strings.ToLower(string(spec.Action)))
 	if at := slices.IndexFunc(open, func(other storagev1.VolumeTask) bool {
 		return other.Spec == task.Spec && other.DeletionTimestamp == nil && maps.Equal(other.Labels, task.Labels) && spec.Action != storagev1.Backup
 	}); at >= 0 {
-		task = &open[at]
-	} else if err := t.Client.Create(ctx, task, operations.FieldOwner); err != nil {
-		return "", err
+		return &open[at], nil
 	}
+	return task, t.Client.Create(ctx, task, operations.FieldOwner)
+}
+
+func (t Tasks) await(ctx context.Context, task *storagev1.VolumeTask) (string, error) {
 	began := time.Now()
-	err = t.follow(ctx, task, func() bool {
+	err := t.follow(ctx, task, func() bool {
 		return task.Status.Blocked || task.Status.Step == "" && time.Since(began) > controllerTimeout
 	})
 	switch {
 	case apierrors.IsNotFound(err):
 		return "", errors.New("the task was canceled")
 	case err != nil:
-		return "", fmt.Errorf("%w; the task continues, unless you run: %s", err, t.command("cancel", spec.Claim))
+		return "", fmt.Errorf("%w; the task continues, unless you run: %s", err, t.command("cancel", task.Spec.Claim))
 	}
 	return t.result(ctx, task)
 }
@@ -133,7 +150,10 @@ func (t Tasks) result(ctx context.Context, task *storagev1.VolumeTask) (string, 
 			return "", errors.Join(problem, err)
 		}
 		if c := meta.FindStatusCondition(task.Status.GetConditions(), storagev1.SucceededCondition); c != nil && c.Reason == storagev1.ClaimHasDataReason {
-			return "", hasDataError{problem}
+			if match := claimWithData.FindStringSubmatch(task.Status.Message); match != nil {
+				return "", hasDataError{problem, match[1]}
+			}
+			return "", hasDataError{problem, task.Spec.Claim}
 		}
 	case record.Step == volumetasks.Failed && !record.Switched && task.Spec.Action != storagev1.Prune:
 		return "", fmt.Errorf("%w\nThe data of the claim is unchanged", problem) // the problem may end with a command
