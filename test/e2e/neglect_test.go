@@ -87,6 +87,7 @@ func (w *workloadCluster) expireCertificates(t *testing.T, node string) {
 	w.management.must(err)
 	w.management.must(second(w.exec(t, node, `set -e; key=$(sed -n '/BEGIN.*PRIVATE/,$p' `+kubelet+`)
 printf '%s\n' '`+strings.TrimSpace(string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})))+`' "$key" >`+kubelet+`
-printf 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nkubernetesVersion: %s\ncertificateValidityPeriod: 1s\n' "$(kubeadm version -o short)" >/tmp/short
+printf 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nkubernetesVersion: %s\ncertificateValidityPeriod: 1s\n' \
+	"$(kubeadm version -o short)" >/tmp/short
 kubeadm certs renew all --config /tmp/short`)))
 }

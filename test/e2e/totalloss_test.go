@@ -144,7 +144,7 @@ func TestTotalLossSameAddresses(t *testing.T) {
 	long.Case(t)
 	hosts := []*testhosts.Host{{Name: "server-1"}, {Name: "server-2"}, {Name: "server-3"}}
 	l := newTotalLoss(t, func(*clusterFile) {}, 3, hosts...)
-	l.install(ledger + fmt.Sprintf(podWithClaim, "cache"), "default/wal-db-0")
+	l.install(ledger+fmt.Sprintf(podWithClaim, "cache"), "default/wal-db-0")
 	l.write("1")
 	eventually(t, reportTimeout, "the Machines list the volumes", func() string {
 		return unless(fmt.Sprint(strings.Count(l.mustSlipway("volume", "list", "prod"), "Guarded")), "3")
@@ -204,7 +204,7 @@ func TestTotalLossOtherAddresses(t *testing.T) {
 		f.replace("      replicas: 3\n", "      replicas: 1\n    workers:\n      machineDeployments: [{name: md, class: worker, replicas: 1}]\n")
 	}, 1, old...)
 	l.saveManagement()
-	l.install(ledger + fmt.Sprintf(podWithClaim, "old"), "default/wal-db-0", "default/old")
+	l.install(ledger+fmt.Sprintf(podWithClaim, "old"), "default/wal-db-0", "default/old")
 	l.write("1")
 	l.w.mustKubectl(t, "", "delete", "pod/old", "pvc/old")
 	l.w.volume(t, "backup", "data-db-0")

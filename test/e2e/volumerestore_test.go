@@ -86,7 +86,9 @@ func (l journal) in(t *testing.T, script string) (output string) {
 	return output
 }
 
-func (l journal) write(t *testing.T, word string) { l.in(t, "echo "+word+" | tee /data/rows /log/rows") }
+func (l journal) write(t *testing.T, word string) {
+	l.in(t, "echo "+word+" | tee /data/rows /log/rows")
+}
 
 func (l journal) expect(t *testing.T, want string) {
 	t.Helper()
