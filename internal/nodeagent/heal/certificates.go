@@ -109,6 +109,7 @@ func (h heal) renewKubelet(pki string) error {
 	if err := cmp.Or(signErr, err); err != nil {
 		return err
 	}
-	h.Store(path, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}))+string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+	h.Store(path, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}))+
+		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 	return nil
 }

@@ -5,12 +5,10 @@ package volume
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/treecopy"
@@ -46,11 +44,8 @@ func (s *session) drill(ctx context.Context) (err error) {
 func (s *session) removeDrills() {
 	left, _ := filepath.Glob(filepath.Join(s.root, protocol.VolumeFolder, protocol.VolumePrefix+"*"+drillSuffix))
 	for _, path := range left {
-		if folder, err := os.Open(path); err == nil {
-			if unix.Flock(int(folder.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil {
-				_ = removeAll(path)
-			}
-			_ = folder.Close()
+		if held := tryLock(path); held != nil {
+			_ = errors.Join(removeAll(path), held.Close())
 		}
 	}
 }
