@@ -123,7 +123,7 @@ spec:
                 properties:
                   fromClaim:
                     description: fromClaim is NAMESPACE/NAME of the claim of the backup.
-                      The default is claim.
+                      The default is claim. With it, no other claim returns.
                     maxLength: 317
                     type: string
                     x-kubernetes-validations:
@@ -271,8 +271,8 @@ spec:
                     type: string
                 type: object
               step:
-                description: step is Checking, Copying, Stopping, Finishing, Starting,
-                  Cleaning or Reverting, and at the end Succeeded or Failed.
+                description: step is Checking, Copying, Stopping, Finishing, Switching,
+                  Starting, Cleaning or Reverting, and at the end Succeeded or Failed.
                 maxLength: 32
                 type: string
               target:
