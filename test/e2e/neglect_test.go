@@ -39,7 +39,7 @@ func TestNeglectedCluster(t *testing.T) {
 		node, _ := w.placeOf(t, "notes")
 		m.must(second(w.exec(t, node, "mv /var/lib/slipway-volumes /var/lib/unmounted")))
 		w.reboot(t, node)
-		why(t, 3*time.Minute, "lacks the folders of default/index, default/notes")
+		why(t, time.Minute, "lacks the folders of default/index, default/notes")
 		m.must(second(w.exec(t, node, "mv -T /var/lib/unmounted /var/lib/slipway-volumes")))
 		why(t, 3*time.Minute, "Cluster/demo is ready")
 	})
@@ -53,8 +53,9 @@ func TestNeglectedCluster(t *testing.T) {
 			w.reboot(t, node.Name)
 		}
 		m.mustSlipway("up", "--detach", "--kubernetes-version", version)
-		if text := why(t, 3*time.Minute, "its certificates have expired"); !strings.Contains(text, "slipway repair machine ") {
-			t.Error("the advice lacks the repair")
+		if text := why(t, 3*time.Minute, "its certificates have expired"); !strings.Contains(text, "slipway repair machine ") ||
+			strings.Contains(text, "$ slipway recover") {
+			t.Error("the advice lacks the repair, or leads to a restore")
 		}
 		began := time.Now()
 		logf(t, "%s after %s", m.mustSlipway("repair", "machine", machine), time.Since(began).Round(time.Second))

@@ -94,7 +94,7 @@ func watchedMachineFields(object client.Object) string {
 	}
 	fields := fmt.Sprint(machine.Annotations, machines.Deleting(machine), volumes.Answers(machine))
 	if machine.Annotations[volumes.RecordAnnotation] == "" {
-		return fields
+		return fields + bootID(machine)
 	}
 	return fields + bootOf(machine)
 }

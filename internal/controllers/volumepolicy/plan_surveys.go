@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -66,9 +67,7 @@ func (s *state) nextSearch() volumetasks.Run {
 
 // bootOf changes when a machine has started again, or has become ready.
 func bootOf(machine *clusterv1.Machine) (text string) {
-	if info := machine.Status.NodeInfo; info != nil {
-		text = info.BootID + info.MachineID
-	}
+	text = bootID(machine)
 	for _, name := range []string{clusterv1.NodeReadyCondition, clusterv1.ReadyCondition} {
 		if c := conditions.Find(machine.Status.Conditions, name); c != nil {
 			text += fmt.Sprint(c.Status, c.LastTransitionTime.Unix())
@@ -86,11 +85,12 @@ func (p *planner) searchFolders() []plan.Action {
 	return []plan.Action{plan.Operate{System: volumetasks.System, Operation: run, Reason: "a disk may be missing", NoEvent: true}}
 }
 
-// searchPause is short while a user may be mounting a disk, and while a machine that has just started does not answer yet.
+// searchPause is short while a user may be mounting a disk, while a machine that has just started does not answer yet, and if a boot may pass
+// unnoticed.
 func (p *planner) searchPause() time.Duration {
 	pause := searchInterval
-	for _, c := range p.claims {
-		if c.note.Missing {
+	for i, c := range p.claims {
+		if c.note.Missing || (i == 0 || p.claims[i-1].machine != c.machine) && p.isContainer(c.machine) {
 			pause = min(pause, 15*time.Second)
 		}
 		if node := conditions.Find(c.machine.Status.Conditions, clusterv1.NodeReadyCondition); node != nil && p.Search.Err != "" {
@@ -98,4 +98,19 @@ func (p *planner) searchPause() time.Duration {
 		}
 	}
 	return pause
+}
+
+// isContainer includes hosts that share a kernel. They keep its boot ID, and their Nodes stay ready through a quick restart.
+func (p *planner) isContainer(machine *clusterv1.Machine) bool {
+	return !repair.OnHost(machine) || bootID(machine) != "" &&
+		slices.ContainsFunc(p.Machines, func(other clusterv1.Machine) bool {
+			return other.Name != machine.Name && bootID(&other) == bootID(machine)
+		})
+}
+
+func bootID(machine *clusterv1.Machine) string {
+	if info := machine.Status.NodeInfo; info != nil {
+		return info.BootID
+	}
+	return ""
 }

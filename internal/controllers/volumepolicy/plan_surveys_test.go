@@ -41,7 +41,13 @@ func TestSearchesFollowEvents(t *testing.T) {
 		"restored volume":   {func(s *shop) { s.Machines[0].Annotations[volumes.RecordAnnotation] = switched }, 0},
 		"missing":           {func(s *shop) { s.search(true) }, 15 * time.Second},
 		"sshd is not there": {func(s *shop) { s.Machines[0].Status.Conditions = ready; s.search(false); s.Search.Err = "refused" }, 5 * time.Second},
-		"no volumes":        {func(s *shop) { s.Machines[0].Annotations = nil }, -1},
+		"container":         {func(s *shop) { s.Machines[0].Spec.InfrastructureRef.Kind = "DockerMachine" }, 15 * time.Second},
+		"shared kernel": {func(s *shop) {
+			s.Machines[0].Status.NodeInfo = &corev1.NodeSystemInfo{BootID: "1"}
+			s.Machines = append(s.Machines, clusterv1.Machine{Status: s.Machines[0].Status})
+			s.search(false)
+		}, 15 * time.Second},
+		"no volumes": {func(s *shop) { s.Machines[0].Annotations = nil }, -1},
 	} {
 		s := newShop()
 		s.search(false)

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -36,7 +37,8 @@ func newShop() *shop {
 	s.Machines, s.Jobs = make([]clusterv1.Machine, 1), map[string]volumetasks.Job{}
 	machine := &s.Machines[0]
 	machine.Name, machine.Annotations = "a", map[string]string{volumes.RecordAnnotation: volumes.Encode("a", list)}
-	machine.Spec.InfrastructureRef.Kind, machine.Spec.ProviderID = "DockerMachine", "docker:////a"
+	machine.Spec.InfrastructureRef.APIGroup = hostsv1.GroupVersion.Group
+	machine.Spec.InfrastructureRef.Kind, machine.Spec.ProviderID = hostsv1.HostMachineKind, "host://a"
 	return s
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -35,7 +36,8 @@ func (a analysis) current(start clustertree.Object, chain Chain) Chain {
 		return Chain{Problems: []Problem{problem}}
 	case root.Condition.Type == clusterv1.EtcdQuorumLostCondition:
 		for _, fault := range a.faults(analysis.brokenPart, analysis.failedHost) {
-			if strings.Contains(fault.Condition.Message, hosts.OfJump) { // etcd may well work, and a recovery would lose writes
+			// etcd may well work, or return with a renewal, and a recovery would lose writes.
+			if strings.Contains(fault.Condition.Message, hosts.OfJump) || strings.HasPrefix(fault.Condition.Message, healing.Expired) {
 				return Chain{Problems: []Problem{fault}}
 			}
 			chain.Problems[len(chain.Problems)-1].Condition.Message += "\n" + CauseText(fault)

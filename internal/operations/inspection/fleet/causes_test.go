@@ -68,9 +68,13 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"protected":            {with(held, silent, off, "Machine/a @"+clusterv1.DeletionProtectionAnnotation+" true"), "", "protection-'? manual.*delete", ""},
 		"quorum lost":          {[]string{lost, off, "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^[^|]*Host server-a", "recover", "delete"},
 		"jump host lost":       {[]string{lost, off + hosts.OfJump + "off", "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^Host.*jump", "host check", "recover"},
-		"unreachable":          {unready("a", lost, noDNS, webhook), `^no API\|$`, "readyz", "cure"},
-		"unreachable host":     {[]string{lost, off}, "^Host server-a", "host check", ""},
-		"webhook":              {unready("a", member, webhook), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},
+		"expired certificates": {
+			[]string{lost, "Machine/a PartsHealthy False CertificatesExpired " + healing.Expired + healing.OnRequest + "x", "Cluster/demo EtcdQuorumLost True QuorumLost"},
+			"^its certificates have expired", "repair machine a", "recover",
+		},
+		"unreachable":      {unready("a", lost, noDNS, webhook), `^no API\|$`, "readyz", "cure"},
+		"unreachable host": {[]string{lost, off}, "^Host server-a", "host check", ""},
+		"webhook":          {unready("a", member, webhook), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},
 		"webhook in update": {
 			unready("a", webhook, "Machine/a @"+inplace.RecordAnnotation+` {"id":"a","change":"b","step":"Verifying"}`, "Machine/a Updating True Updating x"),
 			"^webhook all.example.com", "", "",
