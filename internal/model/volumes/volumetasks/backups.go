@@ -81,7 +81,7 @@ func Together(a, b Backup) bool {
 		(a.Claim == b.Claim || a.Consistency != storagev1.ConsistencyNone)
 }
 
-// FillWith adds to With what the backups of a cluster show.
+// FillWith completes With in the backups of a cluster.
 func FillWith(list []Backup) {
 	byTime := map[int64][]Backup{}
 	for _, b := range list {
