@@ -58,14 +58,16 @@ func reportHeldClaims(ctx context.Context, p *progress, home string) (after func
 	if err != nil || !contents.Running {
 		return func() {}
 	}
-	held, _ := contents.HeldClaims(ctx) // a damaged management cluster must stop too
+	tasks, _ := contents.VolumeTasks(ctx) // a damaged management cluster must stop too
+	held := volumetasks.HeldClaims(tasks)
 	if len(held) == 0 {
 		return func() {}
 	}
 	p.println("%s", volumetasks.Releasing(held))
 	return func() {
 		contents.Running = false
-		if left, _ := contents.HeldClaims(ctx); len(left) > 0 {
+		tasks, _ := contents.VolumeTasks(ctx)
+		if left := volumetasks.HeldClaims(tasks); len(left) > 0 {
 			p.println("%s", volumetasks.NotReleased(left))
 		}
 	}

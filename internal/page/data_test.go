@@ -30,7 +30,7 @@ import (
 
 var shop = client.ObjectKey{Namespace: "team", Name: "shop"}
 
-// newDataServer has the Cluster shop with policies for a store, and a user who may read no Secret.
+// newDataServer has the Cluster shop with policies for a store, and a user without rights for Secrets.
 func newDataServer(t *testing.T, store etcdv1.Store, objects ...client.Object) *Server {
 	t.Helper()
 	types, meta := runtime.NewScheme(), metav1.ObjectMeta{Namespace: shop.Namespace, Name: shop.Name}

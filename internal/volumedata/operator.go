@@ -67,7 +67,7 @@ func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
 		// The inputs of a restore's Prepare follow from the backups that the one before has found.
 		was := last.State
 		last.State = volumetasks.Job{Verb: run.Verb, Inputs: run.Inputs, Err: was.Err}
-		last.State.From, last.State.With, last.State.HasData = was.From, was.With, was.HasData
+		last.State.From, last.State.With, last.State.WithData = was.From, was.With, was.WithData
 		return true
 	}, func(ctx context.Context) func(*volumetasks.Job) {
 		j := &job{Operator: o, Run: run, began: time.Now()}

@@ -57,7 +57,7 @@ func (j *job) checkMissing(ctx context.Context) error {
 	missing, err := j.missing(ctx, j.Record.Source.Machine, folders)
 	for _, v := range j.Record.Volumes {
 		if at := slices.Index(folders, volumes.FolderOf(&v.Old)); err == nil && at >= 0 && !missing[at] {
-			j.result.HasData = true
+			j.result.WithData = v.Claim()
 			return fmt.Errorf("the claim %s has data on Machine %s; to give it up for the backup, run: %s", v.Claim(), j.Record.Source.Machine, j.overwriteCommand())
 		}
 	}

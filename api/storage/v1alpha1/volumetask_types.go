@@ -127,10 +127,10 @@ type RestoreOptions struct {
 	// overwrite consents to the loss of the data that the claim has now, and to an outage of its Pods.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
-	// together extends overwrite to the claims that were saved with this one. Without it, only those that have no volume return too.
+	// together extends overwrite to the claims that were saved with this one. Without it, only claims without a volume return too.
 	// +optional
 	Together bool `json:"together,omitempty"`
-	// ifMissing restores the claim, and those that were saved with it, if their volumes have lost their folders or their Machine. It
+	// ifMissing restores the claim, and the claims that were saved with it, if their volumes have lost their folders or their Machine. It
 	// overwrites no data.
 	// +optional
 	IfMissing bool `json:"ifMissing,omitempty"`
@@ -153,6 +153,10 @@ type VolumeTaskStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=10240
 	Warning string `json:"warning,omitempty"`
+	// claimWithData is the claim whose data keeps a restore from beginning.
+	// +optional
+	// +kubebuilder:validation:MaxLength=317
+	ClaimWithData string `json:"claimWithData,omitempty"`
 	// bytes is the size of the claims.
 	// +optional
 	Bytes int64 `json:"bytes,omitempty"`

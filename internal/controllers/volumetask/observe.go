@@ -63,7 +63,7 @@ type Workload struct {
 	// Quotas and Absent, the objects that the Pods need in vain, are read before a stop.
 	Quotas []corev1.ResourceQuota
 	Absent []Need
-	// Namespace is read before a restore; nil if it does not exist.
+	// Namespace is read for a task that stops Pods; nil if it does not exist.
 	Namespace *corev1.Namespace
 }
 
@@ -131,7 +131,7 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 		list(quotas, namespace)
 		w.Quotas, err = quotas.Items, cmp.Or(err, readNeeds(ctx, from, known.returning(), &w))
 	}
-	if found := (&corev1.Namespace{}); err == nil && known.isRestore() && known.record.Stopped.IsZero() {
+	if found := (&corev1.Namespace{}); err == nil && known.stopsPods() {
 		if err = from.Get(ctx, engine.Key{Name: string(namespace)}, found); err == nil {
 			w.Namespace = found
 		}

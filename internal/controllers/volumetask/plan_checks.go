@@ -34,6 +34,8 @@ func (s *state) propose() (refusal string) {
 	}()
 	claim := named(s.live.Claims, path.Base(s.spec.Claim))
 	switch {
+	case s.namespaceEnds():
+		return fmt.Sprintf("the namespace %s is being deleted; a restore can begin when it is gone", s.live.Namespace.Name)
 	case s.isRestore():
 		return s.proposeRestore()
 	case !s.switches() && s.wantedConsistency() == "":

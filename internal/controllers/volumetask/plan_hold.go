@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	manifests "github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
@@ -166,7 +167,7 @@ func (s *state) intruder() *corev1.Pod {
 // followsHold compares two times of the workload cluster's clock.
 func (s *state) followsHold(pod *corev1.Pod) bool {
 	hold := s.holdNumber(s.record.Hold)
-	return hold != nil && pod.CreationTimestamp.After(hold.CreationTimestamp.Time)
+	return hold != nil && lifecycle.Created(pod).After(lifecycle.Created(hold).Time)
 }
 
 // mayBeDetached is true if the task can have deleted a PersistentVolume of its claims.

@@ -18,13 +18,11 @@ import (
 // proposeRestore learns the claims that were saved together from the last job, so a restore of several prepares twice.
 func (s *state) proposeRestore() string {
 	options, claim := s.spec.Restore, named(s.live.Claims, path.Base(s.spec.Claim))
-	switch namespace := s.live.Namespace; {
-	case namespace != nil && namespace.DeletionTimestamp != nil:
-		return fmt.Sprintf("the namespace %s is being deleted; try again when it is gone", namespace.Name)
+	switch {
 	case s.hasNoVolume(claim):
 		s.record.Volumes = append(s.record.Volumes, s.firstVolume(s.spec.Claim, claim))
 	case !options.Overwrite && !options.IfMissing:
-		s.hasData = true
+		s.withData = s.spec.Claim
 		return fmt.Sprintf("the claim %s has data; restore into a new claim with --from-claim, or give that data up with --overwrite", s.spec.Claim)
 	default:
 		if refusal := s.include(claim); refusal != "" {

@@ -25,6 +25,8 @@ func (s *state) giveUp() *plan.Decision {
 	switch {
 	case s.canceled() || s.spec.Revert:
 		return s.fail("it was canceled")
+	case s.namespaceEnds():
+		return s.fail("the namespace %s was deleted", s.live.Namespace.Name)
 	case s.LastFailure != nil && s.LastFailure.Count >= maxRefusals:
 		return s.fail("%s", s.LastFailure.Message)
 	case s.Job.Closing && s.stopsPods() && (step == volumetasks.Stopping || step == volumetasks.Finishing):

@@ -141,7 +141,9 @@ func TestDeletedNamespaceLeavesNothing(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kept", UID: "kept"},
 		Data:       map[string][]byte{"db-0": []byte(`{"kind": "Pod", "apiVersion": "v1"}`)},
 	}
-	r.live.Pods, r.live.Claims, r.live.Volumes, r.live.Holds = nil, nil, r.live.Volumes[1:], nil
+	r.live.Pods, r.live.Holds, r.live.Namespace = nil, nil, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &metav1.Time{Time: r.Now}}}
+	r.expect(t, "delete PersistentVolume pvc-1-old-")
+	r.live.Claims, r.live.Volumes, r.live.Namespace = nil, r.live.Volumes[1:], nil
 	r.expect(t, "delete PersistentVolume pvc-1-old-")
 	r.live.Volumes = nil
 	r.expect(t, "delete Secret kube-system/kept")

@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -53,7 +52,7 @@ func (s *state) describe(volume *corev1.PersistentVolume) (v volumetasks.Volume)
 	v.Old.Spec = *volume.Spec.DeepCopy()
 	v.Old.ObjectMeta = metav1.ObjectMeta{Name: volume.Name, UID: volume.UID, Labels: volume.Labels, Annotations: volume.Annotations}
 	if claim := volume.Spec.ClaimRef; s.switches() {
-		v.Folder = fmt.Sprintf("%s/pvc-%s-%d_%s_%.100s", manifests.VolumesDir, s.id, len(s.record.Volumes), claim.Namespace, claim.Name)
+		v.Folder = fmt.Sprintf("%s/pvc-%s-%d_%s_%.100s", volumes.Folder, s.id, len(s.record.Volumes), claim.Namespace, claim.Name)
 	}
 	return v
 }

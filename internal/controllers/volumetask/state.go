@@ -42,8 +42,8 @@ type state struct {
 	record volumetasks.Record
 	// refusal explains why the step Checking has no complete proposal in record.
 	refusal string
-	// hasData is true if that is a restore without consent.
-	hasData bool
+	// withData is the claim whose data is the cause.
+	withData string
 	// users are the Pods of the claims that have not ended.
 	users []*corev1.Pod
 }
@@ -139,10 +139,15 @@ func (s *state) isReady(name string) bool {
 
 // hasClaims is false if a user has deleted all claims of the task, or their namespace.
 func (s *state) hasClaims() bool {
-	return slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool {
+	return !s.namespaceEnds() && slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool {
 		claim := s.liveClaim(v)
 		return claim != nil && claim.DeletionTimestamp == nil
 	})
+}
+
+// namespaceEnds comes long before the deletion of its claims, which waits for all Pods.
+func (s *state) namespaceEnds() bool {
+	return s.live.Namespace != nil && s.live.Namespace.DeletionTimestamp != nil
 }
 
 func hostOf(node *corev1.Node) string { return cmp.Or(node.Labels[corev1.LabelHostname], node.Name) }

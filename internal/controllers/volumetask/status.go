@@ -41,6 +41,9 @@ func (s *state) status(outcome plan.Outcome) storagev1.VolumeTaskStatus {
 	case status.Step == last.Step && (status.Message == "" || last.Blocked && s.Job.Running && s.Job.Err != ""): // a repeated check ends no alert
 		status.Blocked, status.Message = last.Blocked, last.Message
 	}
+	if status.Blocked && r.Step == volumetasks.Checking {
+		status.ClaimWithData = cmp.Or(s.withData, s.Job.WithData)
+	}
 	status.Conditions = new(conditions.Update(last.GetConditions(), s.Task.Generation, s.Now, s.succeeded(status), s.podsStopped()))
 	return status
 }
@@ -54,7 +57,7 @@ func (s *state) succeeded(status storagev1.VolumeTaskStatus) metav1.Condition {
 		return conditions.False(name, storagev1.TaskFailedAfterSwitchReason, status.Message)
 	case step == volumetasks.Failed:
 		return conditions.False(name, storagev1.TaskFailedReason, status.Message)
-	case status.Blocked && step == volumetasks.Checking && (s.hasData || s.Job.HasData):
+	case status.ClaimWithData != "":
 		return conditions.Unknown(name, storagev1.ClaimHasDataReason, status.Message)
 	case status.Blocked:
 		return conditions.Unknown(name, storagev1.VolumeTaskBlockedReason, status.Message)

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
 	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
-	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 type DownResult struct {
@@ -33,8 +32,8 @@ type DownResult struct {
 	Note string
 }
 
-// downTimeout is longer than the controllers and Stop take. After it, Down kills the process.
-const downTimeout = volumetasks.ClosingTimeout + 45*time.Second
+// downTimeout is longer than the release of stopped Pods (volumetasks.ClosingTimeout) and Stop take. After it, Down kills the process.
+const downTimeout = 85 * time.Second
 
 // Down stops the management cluster of a data directory, and returns when its processes have ended. It
 // returns no error if none runs. When the context ends, Down kills the process.

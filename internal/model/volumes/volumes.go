@@ -16,6 +16,9 @@ import (
 // Provisioner is the name of Slipway's provisioner in StorageClasses and PersistentVolumes. Its volumes hold their Machine.
 const Provisioner = "slipway.dev/local-path"
 
+// Folder has the volumes of that provisioner on a node.
+const Folder = "/var/lib/slipway-volumes"
+
 // CopyAnnotation marks a PersistentVolume that keeps the Machine of a folder while a VolumeTask needs it. Its value is the manifest of the
 // claim's volume from before the task.
 const CopyAnnotation = "storage.slipway.dev/copy-of"

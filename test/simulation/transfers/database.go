@@ -17,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -62,7 +61,7 @@ func (r *run) announce() {
 
 func (r *run) install() {
 	c := r.sim.Workload
-	at := place{r.sim.Cloud.RunningInstances(func(i *core.Instance) bool { return !i.ControlPlane })[0].Name, manifests.VolumesDir + "/" + volumeName}
+	at := place{r.sim.Cloud.RunningInstances(func(i *core.Instance) bool { return !i.ControlPlane })[0].Name, volumes.Folder + "/" + volumeName}
 	bound := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: path.Dir(claim), Name: path.Base(claim)}}
 	bound.Spec.VolumeName = volumeName
 	c.Create(bound)

@@ -58,7 +58,7 @@ type Run struct {
 	// Commands run in the container with this ID.
 	Container string
 	Commands  storagev1.Commands `json:"-"`
-	// FreezeFor is the longest pause of the consistency Freeze. FreezeLimit names what has set it, such as a probe.
+	// FreezeFor is the longest pause of the consistency Freeze. FreezeLimit names its source, such as a probe.
 	FreezeFor   time.Duration
 	FreezeLimit string
 }
@@ -87,13 +87,13 @@ type Job struct {
 type Result struct {
 	Sizes   []int64
 	Machine string
-	// From is the backup of a restore, and With are those of the claims that were saved together with it.
+	// From is the backup of a restore, and With are the backups that were saved together with it.
 	From Backup
 	With []Backup
-	// HasData is true if a restore of missing folders has found one.
-	HasData bool
-	Sent    int64
-	Backups []string
+	// WithData is a claim whose folder a restore of missing ones has found.
+	WithData string
+	Sent     int64
+	Backups  []string
 	// Saved is the time of a backup's data; zero for the start of the job.
 	Saved time.Time
 	// Figures are phrases for the summary of the task, such as "writes paused for 1.2s".

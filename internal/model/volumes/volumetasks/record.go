@@ -17,7 +17,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -99,7 +98,7 @@ type Record struct {
 	Pods    int       `json:"pods,omitempty"`
 	Forced  bool      `json:"forced,omitempty"`
 	Stopped time.Time `json:"stopped,omitzero"`
-	// Hold is the number of the Pod that holds them back since Held. Without one, the step Stopping deletes the PersistentVolumes instead:
+	// Hold is the number of the Pod that keeps them off the source since Held. Without one, the step Stopping deletes the PersistentVolumes instead:
 	// for a source that does not run, and in the records of earlier versions.
 	Hold int       `json:"hold,omitempty"`
 	Held time.Time `json:"held,omitzero"`
@@ -156,7 +155,7 @@ func (v Volume) valid() bool {
 
 // IsOwnFolder reports whether a path is that of a volume of Slipway's provisioner.
 func IsOwnFolder(folder string) bool {
-	name, found := strings.CutPrefix(folder, manifests.VolumesDir+"/pvc-")
+	name, found := strings.CutPrefix(folder, volumes.Folder+"/pvc-")
 	return found && !strings.Contains(name, "/")
 }
 

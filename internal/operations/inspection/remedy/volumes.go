@@ -15,7 +15,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -57,7 +56,7 @@ func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 // forMissingFolders puts the disk first, because a restore loses the writes since the backup.
 func forMissingFolders(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
-	steps := []Suggestion{advice("if the data is on a disk that is not mounted, mount that at " + manifests.VolumesDir + "; the Pods then start by themselves")}
+	steps := []Suggestion{advice("if the data is on a disk that is not mounted, mount that at " + volumes.Folder + "; the Pods then start by themselves")}
 	if conditions.Find(cause.Conditions, storagev1.VolumeBackupsCurrentCondition) == nil {
 		return append(steps, advice("if it is lost, apply the VolumePolicy of its backups, and ask again; without backups, delete the claims:"),
 			run("slipway volume list %s%s", cause.GetName(), namespace))

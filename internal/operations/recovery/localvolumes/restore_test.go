@@ -123,8 +123,7 @@ func (c *controller) Create(_ context.Context, object client.Object, _ ...client
 		claims = append(claims, "shop/a", "shop/b")
 	}
 	if at := slices.IndexFunc(claims, func(claim string) bool { return claim == "shop/c" || slices.Contains(c.full, claim) }); at >= 0 {
-		task.Status = storagev1.VolumeTaskStatus{Step: string(volumetasks.Checking), Blocked: true, Message: "the claim " + claims[at] + " has data on Machine m"}
-		task.Status.Conditions = &[]metav1.Condition{{Type: storagev1.SucceededCondition, Reason: storagev1.ClaimHasDataReason}}
+		task.Status = storagev1.VolumeTaskStatus{Step: string(volumetasks.Checking), Blocked: true, Message: "it has data", ClaimWithData: claims[at]}
 	} else if task.Spec.Restore.IfMissing {
 		c.full = append(c.full, claims...)
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -99,8 +98,6 @@ type hasDataError struct {
 	claim string
 }
 
-var claimWithData = regexp.MustCompile(`the claim (\S+) has data`)
-
 // Run returns the summary of a task. A command that is repeated after an interruption follows the first one's task.
 func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, error) {
 	task, err := t.start(ctx, spec)
@@ -149,11 +146,8 @@ func (t Tasks) result(ctx context.Context, task *storagev1.VolumeTask) (string, 
 		if err := client.IgnoreNotFound(t.Client.Delete(ctx, task)); err != nil {
 			return "", errors.Join(problem, err)
 		}
-		if c := meta.FindStatusCondition(task.Status.GetConditions(), storagev1.SucceededCondition); c != nil && c.Reason == storagev1.ClaimHasDataReason {
-			if match := claimWithData.FindStringSubmatch(task.Status.Message); match != nil {
-				return "", hasDataError{problem, match[1]}
-			}
-			return "", hasDataError{problem, task.Spec.Claim}
+		if claim := task.Status.ClaimWithData; claim != "" {
+			return "", hasDataError{problem, claim}
 		}
 	case record.Step == volumetasks.Failed && !record.Switched && task.Spec.Action != storagev1.Prune:
 		return "", fmt.Errorf("%w\nThe data of the claim is unchanged", problem) // the problem may end with a command

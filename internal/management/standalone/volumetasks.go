@@ -8,11 +8,10 @@ import (
 	"time"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
-// HeldClaims names the claims whose Pods a VolumeTask keeps stopped. It reads etcd, or its file, so it also answers after Down.
-func (c Contents) HeldClaims(ctx context.Context) ([]string, error) {
+// VolumeTasks reads etcd, or its file, so it also answers after Down.
+func (c Contents) VolumeTasks(ctx context.Context) ([]storagev1.VolumeTask, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a suspended etcd must not delay Down
 	defer cancel()
 	stored, err := c.StoredObjects(ctx, "volumetasks."+storagev1.GroupVersion.Group)
@@ -20,5 +19,5 @@ func (c Contents) HeldClaims(ctx context.Context) ([]string, error) {
 	for i := 0; i < len(stored) && err == nil; i++ {
 		err = json.Unmarshal(stored[i], &tasks[i])
 	}
-	return volumetasks.HeldClaims(tasks), err
+	return tasks, err
 }
