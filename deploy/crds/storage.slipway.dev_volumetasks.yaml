@@ -141,7 +141,7 @@ spec:
                     type: string
                   ifMissing:
                     description: |-
-                      ifMissing restores the claim, and those that were saved with it, if their volumes have lost their folders or their Machine. It
+                      ifMissing restores the claim, and the claims that were saved with it, if their volumes have lost their folders or their Machine. It
                       overwrites no data.
                     type: boolean
                   overwrite:
@@ -150,7 +150,7 @@ spec:
                     type: boolean
                   together:
                     description: together extends overwrite to the claims that were
-                      saved with this one. Without it, only those that have no volume
+                      saved with this one. Without it, only claims without a volume
                       return too.
                     type: boolean
                 type: object
@@ -193,6 +193,11 @@ spec:
                   read.
                 format: int64
                 type: integer
+              claimWithData:
+                description: claimWithData is the claim whose data keeps a restore
+                  from beginning.
+                maxLength: 317
+                type: string
               conditions:
                 description: conditions are Succeeded and PodsStopped.
                 items:
