@@ -143,6 +143,7 @@ func TestVolumeFreeze(t *testing.T) {
 	if after := pods(); after != before || !strings.HasSuffix(after, " 0 0 0 0 0") {
 		t.Errorf("the Pods and their restarts were %s, and are %s", before, after)
 	}
+	m.mustSlipway("delete", "cluster", "demo", "--wait=5m")
 }
 
 func (d databases) testFailedCommand(t *testing.T) {
@@ -250,12 +251,12 @@ func TestFreezeSpeed(t *testing.T) {
 	d := startDatabases(t)
 	// Only the small claim has a schedule, without which it would not be saved with the other.
 	d.applyRules(`{match: default/wal, consistency: Freeze}, {match: default/data, skip: true, consistency: Freeze, maxFreezeSeconds: 300}`)
-	for _, name := range []string{"1GiB", "1GiB-XFS", "10GiB", "10GiB-XFS"} {
+	for _, name := range []string{"1GiB", "1GiB-xfs", "10GiB-ext4", "10GiB-xfs"} {
 		d.management.step(name, func(t *testing.T) {
 			size, system, _ := strings.Cut(name, "GiB")
 			gib, _ := strconv.Atoi(size)
 			if system != "" {
-				d.mountXFS(t, 2*gib+2)
+				d.mountDisk(t, system[1:], 3*gib+1)
 				defer func() { _, _ = d.exec(t, d.node, "umount --lazy /var/lib/slipway-volumes") }() // the node's end does it too
 			}
 			manifest := d.start(t, postgresApp, gib<<17, false)
@@ -273,18 +274,19 @@ func TestFreezeSpeed(t *testing.T) {
 			d.expectFolders(t, 0)
 		})
 	}
+	d.management.mustSlipway("delete", "cluster", "demo", "--wait=5m")
 }
 
-// mountXFS gives the node a disk for its volumes.
-func (d databases) mountXFS(t *testing.T, gib int) {
-	got := d.management.run(nil, "", "sh", "-ec", `truncate -s $1G "$0"; mkfs.xfs -q "$0"; losetup --find --show --direct-io=on "$0"`,
-		t.TempDir()+"/disk", strconv.Itoa(gib))
+// mountDisk gives the node a disk for its volumes. A backup keeps a tenth of a disk free, which on the machine's own can be much.
+func (d databases) mountDisk(t *testing.T, system string, gib int) {
+	got := d.management.run(nil, "", "sh", "-ec", `truncate -s $1G "$0"; mkfs.$2 -q "$0"; losetup --find --show --direct-io=on "$0"`,
+		t.TempDir()+"/disk", strconv.Itoa(gib), system)
 	if got.exitCode != 0 {
-		t.Skipf("it needs root and mkfs.xfs: %s", got)
+		t.Skipf("it needs root and mkfs.%s: %s", system, got)
 	}
 	device := strings.TrimSpace(got.stdout)
 	_, err := d.exec(t, d.node, "mkdir -p /var/lib/slipway-volumes; mknod /dev/volumes b 7 "+strings.TrimPrefix(device, "/dev/loop")+
-		" && mount /dev/volumes /var/lib/slipway-volumes; rm /dev/volumes; mountpoint /var/lib/slipway-volumes")
+		" && mount -o discard /dev/volumes /var/lib/slipway-volumes; rm /dev/volumes; mountpoint /var/lib/slipway-volumes")
 	d.management.run(nil, "", "losetup", "--detach", device) // it takes effect at the unmount
 	if err != nil {
 		t.Fatal(err)
