@@ -25,7 +25,7 @@ func (j *job) checkAdmission(ctx context.Context) error {
 		trial.Name, trial.GenerateName = "", "slipway-trial-"
 		if err := workload.Create(ctx, trial, client.DryRunAll); err != nil &&
 			(strings.Contains(err.Error(), "violates PodSecurity") || strings.Contains(err.Error(), "failed calling webhook")) {
-			return fmt.Errorf("Pod %s could not start again, because the cluster refuses such a Pod now; correct that: %.500s", pod.Name, err)
+			return fmt.Errorf("Pod %s could not start again, because the cluster refuses such a Pod now; correct that: %.500s", pod.Name, err.Error())
 		}
 	}
 	return nil

@@ -92,8 +92,11 @@ func (s *state) companion() *corev1.PersistentVolumeClaim {
 	for _, pod := range s.users {
 		for _, name := range volumes.ClaimNames(pod) {
 			claim := named(s.live.Claims, name)
-			if s.covers(name) || s.localVolume(claim) == nil || volumes.HostOf(s.localVolume(claim)) != s.record.Source.Host || isEphemeral(claim) ||
-				s.isBackup() && volumetasks.RuleFor(s.Policy.Spec.Backups, claim.Namespace+"/"+name).Skip {
+			if s.covers(name) || s.localVolume(claim) == nil || volumes.HostOf(s.localVolume(claim)) != s.record.Source.Host || isEphemeral(claim) {
+				continue
+			}
+			if s.isBackup() && volumetasks.RuleFor(s.Policy.Spec.Backups, claim.Namespace+"/"+name).Skip {
+				s.record.Warning = fmt.Sprintf("the claim %s of Pod %s is not saved with it, because a rule of the VolumePolicy skips that", name, pod.Name)
 				continue
 			}
 			return claim
@@ -197,7 +200,7 @@ func (s *state) begin(prepared volumetasks.Result) *plan.Decision {
 	if s.isRestore() {
 		s.adopt(prepared)
 	}
-	s.record.Pods, s.record.Warning = s.podsToReturn(), s.oneWayWarning()
+	s.record.Pods, s.record.Warning = s.podsToReturn(), cmp.Or(s.record.Warning, s.oneWayWarning())
 	return s.advance(volumetasks.Copying)
 }
 
