@@ -25,6 +25,16 @@ func (s *state) keptName() types.NamespacedName {
 
 func (s *state) keptPods() map[string][]byte { return ptr.Deref(s.live.Kept, corev1.Secret{}).Data }
 
+// barePodWarning is empty unless the task stops a Pod whose successor it can create only after the end of that Pod.
+func (s *state) barePodWarning() string {
+	for _, pod := range s.returning() {
+		if metav1.GetControllerOfNoCopy(pod) == nil {
+			return fmt.Sprintf("if the controllers are killed while Pod %s terminates, it stays away until they return; give it a Deployment%s", pod.Name, s.orFreeze())
+		}
+	}
+	return ""
+}
+
 // keepBarePods saves the Pods without a controller before they stop.
 func (s *state) keepBarePods() *plan.Decision {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.keptName().Namespace, Name: s.keptName().Name}, Data: map[string][]byte{}}

@@ -200,7 +200,7 @@ func (s *state) begin(prepared volumetasks.Result) *plan.Decision {
 	if s.isRestore() {
 		s.adopt(prepared)
 	}
-	s.record.Pods, s.record.Warning = s.podsToReturn(), cmp.Or(s.record.Warning, s.oneWayWarning())
+	s.record.Pods, s.record.Warning = s.podsToReturn(), cmp.Or(s.record.Warning, s.oneWayWarning(), s.barePodWarning())
 	return s.advance(volumetasks.Copying)
 }
 

@@ -248,3 +248,22 @@ func TestPauseEndsBeforeAProbeRestarts(t *testing.T) {
 		}
 	}
 }
+
+func TestPodWithoutAControllerIsWarnedOf(t *testing.T) {
+	for want, changes := range map[string][]string{
+		"give it a Deployment": {},
+		"give it a Deployment, or choose the consistency Freeze": {"Move}}", stopBackup},
+	} {
+		if got := newState(snapshotWith(t, changes...)).barePodWarning(); !strings.HasSuffix(got, want) {
+			t.Errorf("want %q, got %q", want, got)
+		}
+	}
+	for _, changes := range [][]string{
+		{"uid: p}", "uid: p, ownerReferences: [{kind: ReplicaSet, controller: true}]}"},
+		{"Move}}", strings.Replace(stopBackup, "stop", "freeze", 1)},
+	} {
+		if got := newState(snapshotWith(t, changes...)).barePodWarning(); got != "" {
+			t.Errorf("with %q, got %q", changes, got)
+		}
+	}
+}
