@@ -62,7 +62,12 @@ func (n Node) Run(ctx context.Context, script string, stdin io.Reader, stdout io
 	if err != nil || code == 0 {
 		return err
 	}
-	const longest = 500
+	const longest, killedCode = 500, 128 + 9
 	text := strings.Join(strings.Fields(cloudconfig.Redact(string(stderr))), " ")
+	if text == "" && code == killedCode {
+		text = "the program was killed; if nobody did that, check the machine's memory"
+	} else if text == "" {
+		text = "the program has given no reason"
+	}
 	return fmt.Errorf("exit code %d on %s: %s", code, n.Name, strings.ToValidUTF8(text[max(0, len(text)-longest):], ""))
 }
