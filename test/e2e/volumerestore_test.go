@@ -71,6 +71,7 @@ func TestVolumeRestores(t *testing.T) {
 	m.stage("namespace", l.testNamespace)
 	m.step("folders", l.testFolders)
 	m.stage("one claim", l.testOneClaim)
+	m.mustSlipway("delete", "cluster", "demo", "--wait=5m")
 }
 
 func (l journal) in(t *testing.T, script string) (output string) {

@@ -67,6 +67,7 @@ func TestVolumeStops(t *testing.T) {
 	m.stage("kill", func(t *testing.T) { d.testAbsence(t, storagev1.Move, "free to return", m.kill) })
 	m.stage("slow stop on a cordoned Node", d.testSlowStop)
 	m.stage("deleted namespace", d.testDeletedNamespace)
+	m.mustSlipway("delete", "cluster", "demo", "--wait=5m")
 }
 
 func (d diary) holds() string {
