@@ -69,7 +69,10 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"quorum lost":          {[]string{lost, off, "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^[^|]*Host server-a", "recover", "delete"},
 		"jump host lost":       {[]string{lost, off + hosts.OfJump + "off", "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^Host.*jump", "host check", "recover"},
 		"expired certificates": {
-			[]string{lost, "Machine/a PartsHealthy False CertificatesExpired " + healing.Expired + healing.OnRequest + "x", "Cluster/demo EtcdQuorumLost True QuorumLost"},
+			[]string{
+				lost, "Machine/a PartsHealthy False CertificatesExpired " + healing.Expired + healing.OnRequest + "x",
+				"Cluster/demo EtcdQuorumLost True QuorumLost",
+			},
 			"^its certificates have expired", "repair machine a", "recover",
 		},
 		"unreachable":      {unready("a", lost, noDNS, webhook), `^no API\|$`, "readyz", "cure"},
