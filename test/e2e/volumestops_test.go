@@ -21,14 +21,21 @@ import (
 	"github.com/slipway-project/slipway/test/long"
 )
 
-// diaryManifest has an application that notes its starts and stops. It does not end while the file busy exists.
+// diaryPod is an application that notes its starts and stops. It does not end while the file busy exists.
+const diaryPod = `terminationGracePeriodSeconds: 200, tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}],
+  containers: [{name: diary, image: "slipway.dev/busybox:v1", volumeMounts: [{name: data, mountPath: /data}], command: [sh, -c,
+    "trap 'while [ -e /data/busy ]; do sleep 0.1; done; echo stop >>/data/log; exit' TERM; echo start >>/data/log; sleep 9999 & wait"]}]`
+
 const diaryManifest = `
 {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: diary}, spec: {selector: {matchLabels: {app: diary}},
   volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}],
-  template: {metadata: {labels: {app: diary}}, spec: {terminationGracePeriodSeconds: 200,
-    tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}],
-    containers: [{name: diary, image: "slipway.dev/busybox:v1", volumeMounts: [{name: data, mountPath: /data}], command: [sh, -c,
-      "trap 'while [ -e /data/busy ]; do sleep 0.1; done; echo stop >>/data/log; exit' TERM; echo start >>/data/log; sleep 9999 & wait"]}]}}}}`
+  template: {metadata: {labels: {app: diary}}, spec: {` + diaryPod + `}}}}`
+
+const diaryDeployment = `---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: early}, spec: {selector: {matchLabels: {app: early}}, strategy: {type: Recreate},
+  template: {metadata: {labels: {app: early}}, spec: {volumes: [{name: data, persistentVolumeClaim: {claimName: data}}], ` + diaryPod + `}}}}`
 
 const diaryClaim, diaryJob = "data-diary-0", `
 {apiVersion: batch/v1, kind: Job, metadata: {name: dump}, spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never,
@@ -66,6 +73,7 @@ func TestVolumeStops(t *testing.T) {
 	})
 	m.stage("kill", func(t *testing.T) { d.testAbsence(t, storagev1.Move, "free to return", m.kill) })
 	m.stage("slow stop on a cordoned Node", d.testSlowStop)
+	m.stage("canceled stop of a Deployment", d.testEarlySuccessor)
 	m.stage("deleted namespace", d.testDeletedNamespace)
 	m.mustSlipway("delete", "cluster", "demo", "--wait=5m")
 }
@@ -179,6 +187,33 @@ func (d diary) testSlowStop(t *testing.T) {
 		t.Errorf("the source has not got its cordon back: %v", node.Annotations)
 	}
 	d.mustKubectl(t, "", "uncordon", source)
+}
+
+// testEarlySuccessor cancels a stop while a ReplicaSet has replaced a Pod that still runs.
+func (d diary) testEarlySuccessor(t *testing.T) {
+	m := d.management
+	d.mustKubectl(t, diaryDeployment, "apply", "-f", "-")
+	d.mustKubectl(t, "", "rollout", "status", "deployment/early", "--timeout=4m")
+	pod := d.kubectl("", "get", "pods", "-l", "app=early", "-o", "jsonpath={.items[0].metadata.name}").stdout
+	d.mustKubectl(t, "", "exec", pod, "--", "touch", "/data/busy")
+	task := d.begin(t, storagev1.Backup, "default/data", keyOf(pod))
+	m.must(m.api.Delete(t.Context(), task))
+	eventually(t, time.Minute, "the task waits for the old Pod", func() string {
+		if m.must(m.api.Get(t.Context(), client.ObjectKeyFromObject(task), task)); !strings.Contains(task.Status.Message, "so that its successor") {
+			return task.Status.Step + ": " + task.Status.Message
+		}
+		return ""
+	})
+	node, folder := d.placeOf(t, "data")
+	d.mustExec(t, node, "sleep 5; rm "+folder+"/busy")
+	eventually(t, time.Minute, "the successor starts after the stop", func() string {
+		if log := d.mustExec(t, node, "cat "+folder+"/log"); strings.Join(strings.Fields(log), " ") != "start stop start" {
+			return log
+		}
+		return ""
+	})
+	d.mustKubectl(t, diaryDeployment, "delete", "-f", "-")
+	d.expectFolders(t, 1)
 }
 
 func (d diary) testDeletedNamespace(t *testing.T) {

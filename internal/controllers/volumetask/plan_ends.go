@@ -119,10 +119,16 @@ func (s *state) unlock(on side) *plan.Decision {
 		return cmp.Or(attaching, releasing, s.startBarePods(), s.returnCordon())
 	case attaching != nil && len(attaching.Actions) == 0: // it waits for a person
 		return cmp.Or(releasing, attaching)
-	case len(where(s.users, isPlaced)) < s.record.Pods && s.age() < time.Minute:
-		return cmp.Or(attaching, s.liftCordon(), releasing, s.startBarePods())
+	case s.awaitsPlaces():
+		return cmp.Or(attaching, s.liftCordon(), releasing, s.startBarePods(), s.awaitOldWriter())
 	}
-	return cmp.Or(attaching, releasing, s.startBarePods())
+	return cmp.Or(attaching, releasing, s.startBarePods(), s.awaitOldWriter())
+}
+
+// awaitsPlaces is true while Pods that return still need the scheduler. One that terminates has no place for its successor yet.
+func (s *state) awaitsPlaces() bool {
+	placed := where(s.users, func(pod *corev1.Pod) bool { return isPlaced(pod) && pod.DeletionTimestamp == nil })
+	return len(placed) < s.record.Pods && (s.age() < time.Minute || len(placed) < len(s.users) && s.age() < startTimeout)
 }
 
 // resume lets the Pods start on one of the copies; nil when nothing is left to do for that.
@@ -188,12 +194,12 @@ func (s *state) revert() *plan.Decision {
 		return waiting
 	}
 	// The cordon returns when the Pods have.
-	if owner, before := s.borrowedCordon(); owner == s.id && before && len(where(s.users, isPlaced)) < s.record.Pods && s.age() < time.Minute {
+	if owner, before := s.borrowedCordon(); owner == s.id && before && s.awaitsPlaces() {
 		return s.wait("waiting until the Pods are on Node %s again", s.record.Source.Node)
 	}
 	return cmp.Or(s.removeCopies(newCopy), s.deleteNewClaims(), s.end(volumetasks.Failed))
 }
 
 func (s *state) end(step volumetasks.Step) *plan.Decision {
-	return cmp.Or(s.releaseHolds(), s.returnCordon(), s.dropKeepers(), s.forgetBarePods(), s.advance(step))
+	return cmp.Or(s.awaitOldWriter(), s.releaseHolds(), s.returnCordon(), s.dropKeepers(), s.forgetBarePods(), s.advance(step))
 }

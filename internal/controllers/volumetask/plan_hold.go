@@ -83,8 +83,38 @@ func (s *state) keepHold() *plan.Decision {
 	return s.save("its Pods have a new hold")
 }
 
+// getsEarlySuccessor is true for a Pod that its owner replaces while it still runs, as a ReplicaSet does whatever its Deployment's strategy.
+func getsEarlySuccessor(pod *corev1.Pod) bool {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	return owner != nil && pod.GenerateName != "" && owner.Kind != "StatefulSet" && owner.Kind != "DaemonSet"
+}
+
+// holdSeconds outlasts the grace period of such a Pod, even if that begins just before the next hold is due.
+func (s *state) holdSeconds() int64 {
+	const margin, longestGrace = int64(2 * renewAfter / time.Second), 1 << 20
+	seconds := int64(holdFor / time.Second)
+	for _, pod := range s.users {
+		if isPlaced(pod) && getsEarlySuccessor(pod) {
+			seconds = max(seconds, min(ptr.Deref(pod.Spec.TerminationGracePeriodSeconds, 0), longestGrace)+margin)
+		}
+	}
+	return seconds
+}
+
+// awaitOldWriter returns nil unless only a hold keeps a successor from writing beside a Pod that terminates.
+func (s *state) awaitOldWriter() *plan.Decision {
+	holds := slices.ContainsFunc(s.live.Holds, func(hold corev1.Pod) bool { return !hasEnded(&hold) && hold.DeletionTimestamp == nil })
+	for _, pod := range s.users {
+		if holds && pod.DeletionTimestamp != nil && getsEarlySuccessor(pod) && pod.Spec.NodeName == s.record.Source.Node && s.isReady(pod.Spec.NodeName) {
+			return s.wait("waiting for the end of Pod %s, so that its successor does not write beside it", pod.Name)
+		}
+	}
+	return nil
+}
+
+// releaseHolds leaves the holds while they keep a second writer away.
 func (s *state) releaseHolds() *plan.Decision {
-	return s.deleteHolds(func(string) bool { return true })
+	return s.deleteHolds(func(string) bool { return s.awaitOldWriter() == nil })
 }
 
 func (s *state) deleteHolds(matches func(name string) bool) *plan.Decision {
@@ -99,7 +129,7 @@ func (s *state) deleteHolds(matches func(name string) bool) *plan.Decision {
 
 // createHold asks for a Pod that meets the strictest Pod Security level. It holds even if it cannot start.
 func (s *state) createHold(number int) *plan.Decision {
-	seconds := int64(holdFor / time.Second)
+	seconds := s.holdSeconds()
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: s.holdName(number), Labels: map[string]string{volumetasks.HoldLabel: s.id}},
 		Spec: corev1.PodSpec{

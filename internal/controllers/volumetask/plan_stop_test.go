@@ -173,7 +173,9 @@ func TestPodsCanReturnToACordonedNode(t *testing.T) {
 	node.Spec.Unschedulable, node.Annotations = false, map[string]string{volumetasks.CordonAnnotation: "e3b98a4da3 true"}
 	r.record.Step, r.live.Holds, r.live.Volumes, r.live.Pods[0].Spec.NodeName = volumetasks.Reverting, nil, r.live.Volumes[:1], ""
 	r.expect(t, "waiting until the Pods are on Node a again")
-	r.live.Pods[0].Spec.NodeName = "a"
+	r.live.Pods[0].Spec.NodeName, r.live.Pods[0].DeletionTimestamp, r.Now = "a", &metav1.Time{Time: r.Now}, r.Now.Add(2*time.Minute)
+	r.expect(t, "waiting until the Pods are on Node a again")
+	r.live.Pods[0].DeletionTimestamp = nil
 	r.expect(t, "/spec/unschedulable true")
 }
 
@@ -265,5 +267,22 @@ func TestPodWithoutAControllerIsWarnedOf(t *testing.T) {
 		if got := newState(snapshotWith(t, changes...)).barePodWarning(); got != "" {
 			t.Errorf("with %q, got %q", changes, got)
 		}
+	}
+}
+
+func TestSuccessorWaitsForTheOldWriter(t *testing.T) {
+	for owner, seconds := range map[string]int64{"ReplicaSet": 260, "StatefulSet": 90} {
+		r := runningAt(t, volumetasks.Reverting, "uid: p}", "uid: p, generateName: db-, ownerReferences: [{kind: "+owner+", controller: true}]}",
+			"containers: [{}]", "terminationGracePeriodSeconds: 200")
+		if got := *r.live.Holds[0].Spec.ActiveDeadlineSeconds; got != seconds {
+			t.Errorf("the hold for the Pod of a %s lasts %d s; want %d", owner, got, seconds)
+		}
+		r.live.Pods[0].DeletionTimestamp = &metav1.Time{Time: r.Now}
+		if owner == "ReplicaSet" {
+			r.expect(t, "waiting for the end of Pod db-0, so that its successor")
+			r.expectStopped(t, storagev1.PodsHeldReason)
+			r.live.Pods[0].Status.Phase = corev1.PodSucceeded
+		}
+		r.expect(t, "delete Pod kube-system/slipway-hold-")
 	}
 }

@@ -80,4 +80,12 @@ var transferMutants = []Mutant{
 		Old:         "seconds := int64(holdFor / time.Second)",
 		New:         "seconds := int64(100 * holdFor / time.Second)",
 	},
+	{
+		Name: "release-beside-the-writer", Invariant: "a claim has one writer",
+		Scenario:    "stops are canceled",
+		Description: "a task that ends early lets a Pod start while its predecessor terminates",
+		File:        "internal/controllers/volumetask/plan_hold.go",
+		Old:         "return s.awaitOldWriter() == nil",
+		New:         "return true",
+	},
 }

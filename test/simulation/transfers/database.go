@@ -140,10 +140,13 @@ func (r *run) runPod(cached, live place) {
 		switch wanted = wanted && pod.DeletionTimestamp != nil; {
 		case pod.DeletionTimestamp != nil && at >= 0:
 			r.containers[at].ends = cmp.Or(r.containers[at].ends, r.sim.Now.Add(r.sim.RandomDuration(time.Second, 8*time.Second)))
+			if r.cancelsStop {
+				r.cancelsStop = false
+				r.cancel()
+			}
 		case pod.DeletionTimestamp != nil && (host.Running || r.sim.Now.Sub(pod.DeletionTimestamp.Time) > 90*time.Second):
 			c.Store.Remove(object)
-		case pod.DeletionTimestamp == nil && at < 0 && host.Running && live.host == host.Name && cmp.Or(r.folders[live], &folder{}).complete &&
-			!slices.ContainsFunc(r.containers, func(c *container) bool { return c.at == live }): // the database locks its folder
+		case pod.DeletionTimestamp == nil && at < 0 && host.Running && live.host == host.Name && cmp.Or(r.folders[live], &folder{}).complete:
 			r.containers = append(r.containers, &container{pod: pod.UID, at: live})
 			r.sim.Logf("the database starts on %v", live)
 			c.Store.MustModify(object, "status", func(content map[string]any) {
@@ -196,7 +199,8 @@ func (r *run) watchOutage(live place) {
 
 func (r *run) createPod(node string) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-		Namespace: podKey.Namespace, Name: fmt.Sprint(podKey.Name, "-", r.sim.Now.UnixMilli()), Finalizers: []string{"example.com/kubelet"},
+		Namespace: podKey.Namespace, GenerateName: podKey.Name + "-", Name: fmt.Sprint(podKey.Name, "-", r.sim.Now.UnixMilli()),
+		Finalizers:      []string{"example.com/kubelet"},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "db", UID: "db", Controller: new(true)}},
 	}}
 	pod.Spec.Volumes = []corev1.Volume{{

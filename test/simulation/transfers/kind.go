@@ -29,12 +29,13 @@ const (
 
 // The steps have no weight, so the other kinds of runs never draw them.
 const (
-	MoveStep    = "the user moves the volume"
-	KillStep    = "a step of a task will meet a kill"
-	absenceStep = "the controllers will vanish during a stop"
-	backupStep  = "the user saves the volume"
-	restoreStep = "the user restores the volume"
-	cancelStep  = "the user cancels the tasks"
+	MoveStep       = "the user moves the volume"
+	KillStep       = "a step of a task will meet a kill"
+	absenceStep    = "the controllers will vanish during a stop"
+	backupStep     = "the user saves the volume"
+	restoreStep    = "the user restores the volume"
+	cancelStep     = "the user cancels the tasks"
+	cancelStopStep = "the user will cancel the tasks while a Pod terminates"
 )
 
 // Victims and Moments are the choices of KillStep.
@@ -51,13 +52,10 @@ func asking(action storagev1.Action) core.StepType {
 
 var steps = map[string]core.StepType{
 	MoveStep: asking(storagev1.Move), backupStep: asking(storagev1.Backup), restoreStep: asking(storagev1.Restore),
-	KillStep:    {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).kill = &step }},
-	absenceStep: {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).absence = &step }},
-	cancelStep: {Do: func(sim *core.Simulation, _ core.Step) {
-		for _, task := range core.StateOf[run](sim).openTasks() {
-			sim.DeleteIfExists(volumetasks.TaskKind, task.Name)
-		}
-	}},
+	KillStep:       {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).kill = &step }},
+	absenceStep:    {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).absence = &step }},
+	cancelStep:     {Do: func(sim *core.Simulation, _ core.Step) { core.StateOf[run](sim).cancel() }},
+	cancelStopStep: {Do: func(sim *core.Simulation, _ core.Step) { core.StateOf[run](sim).cancelsStop = true }},
 }
 
 var scenarios = map[string]core.Scenario{
@@ -71,6 +69,10 @@ var scenarios = map[string]core.Scenario{
 		core.At(59, absenceStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(399, absenceStep, 0, 1), core.At(400, MoveStep, 0, 0),
 		core.At(699, absenceStep, 0, 1), core.At(700, backupStep, 0, 0), core.At(999, absenceStep, 0, 0), core.At(1000, restoreStep, 0, 0),
 		core.At(1300, backupStep, 0, 0),
+	}},
+	"stops are canceled": {DrawSeed: 0x5ad3e8126f90c47b, Start: core.Small, Steps: []core.Step{
+		core.At(59, cancelStopStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(199, cancelStopStep, 0, 0), core.At(200, backupStep, 0, 0),
+		core.At(339, cancelStopStep, 0, 0), core.At(340, restoreStep, 0, 0), core.At(480, backupStep, 0, 0),
 	}},
 	"tasks meet": {DrawSeed: 0x39e5b7400c8ad16f, Start: core.Small, Steps: []core.Step{
 		core.At(60, MoveStep, 0, 0), core.At(60, backupStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(61, restoreStep, 0, 0),

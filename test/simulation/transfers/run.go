@@ -44,6 +44,7 @@ type run struct {
 	rows, saved   int
 	tasks         int
 	kill, absence *core.Step
+	cancelsStop   bool
 }
 
 func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []core.Step) {
@@ -158,6 +159,12 @@ func (r *run) onChange(_ *core.Simulation, before, after *unstructured.Unstructu
 	if step := r.kill; step != nil && record.Step == Moments[step.Choice%len(Moments)] {
 		r.kill = nil
 		r.sim.After(r.sim.RandomDuration(0, time.Second), func() { r.strike(*step, record) })
+	}
+}
+
+func (r *run) cancel() {
+	for _, task := range r.openTasks() {
+		r.sim.DeleteIfExists(volumetasks.TaskKind, task.Name)
 	}
 }
 

@@ -35,6 +35,7 @@ func Releasing(claims []string) string {
 
 // NotReleased reports the HeldClaims after that wait.
 func NotReleased(claims []string) string {
-	return "The Pods of " + plan.JoinFirst(claims, 10, ", ") + " were not released. They return by themselves within two minutes. If their volume " +
-		"was just being switched, or if they have no controller and are still terminating, they return only when the controllers run again."
+	return "The Pods of " + plan.JoinFirst(claims, 10, ", ") + " were not released. They return by themselves within two minutes, or a minute after " +
+		"their grace period. If their volume was just being switched, or if they have no controller and are still terminating, " +
+		"they return only when the controllers run again."
 }
