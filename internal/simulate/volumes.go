@@ -67,6 +67,9 @@ func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
 		if run.After.GroupVersionKind() != volumetasks.PolicyKind || !fromUnstructured(run.After, &applied) {
 			continue
 		}
+		if problem := volumetasks.ZoneProblem(applied.Spec.Backups); problem != "" {
+			forecast.Warnings = append(forecast.Warnings, problem+".")
+		}
 		for _, cluster := range s.clusterObjects() {
 			own, key := cmp.Or(volumetasks.PolicyOf(s.volumePolicies(), cluster), &storagev1.VolumePolicy{}), client.ObjectKeyFromObject(cluster)
 			if own.Spec.Backups == nil && conditions.Find(cluster.Status.Conditions, storagev1.VolumeBackupsCurrentCondition) != nil {

@@ -18,6 +18,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -241,4 +242,14 @@ func TestRolloutsTakeVolumesAlong(t *testing.T) {
 		t.Fatalf("%v, %q\n%s", err, s.moveWarnings, s.Report(false).Text())
 	}
 	expectText(t, fmt.Sprint(s.moveWarnings), held[1].Name+" move before its deletion: shop/data (about 2.0 GiB; stops db-0)")
+}
+
+func TestPlanWarnsOfAnUnknownTimeZone(t *testing.T) {
+	policy := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
+		"backups": map[string]any{"schedule": map[string]any{"at": "03:30", "timeZone": "Europe/Berln"}},
+	}}}
+	policy.SetGroupVersionKind(volumetasks.PolicyKind)
+	var forecast Forecast
+	demoWithPool(t).addVolumePolicies(&forecast, []DryRunResult{{After: policy}})
+	expectText(t, fmt.Sprint(forecast.Warnings), `"Europe/Berln" of the VolumePolicy is unknown`)
 }

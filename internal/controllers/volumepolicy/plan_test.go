@@ -33,6 +33,13 @@ func TestSchedule(t *testing.T) {
 		task.Annotations = map[string]string{volumetasks.RecordAnnotation: records.Encode(record)}
 		s.Tasks = append(s.Tasks, *task)
 	}
+	twoFailures := func(s *Snapshot) {
+		failure(s, saved)
+		failure(s, saved)
+		s.Tasks[1].Spec.Claim = "shop/log"
+		s.Machines[0].Annotations[volumes.RecordAnnotation] = volumes.Encode("a",
+			[]volumes.Volume{{Name: "pvc-1", Claim: "shop/data"}, {Name: "pvc-2", Claim: "shop/log"}})
+	}
 	for name, test := range map[string]struct {
 		change             func(*Snapshot)
 		actions, condition string
@@ -43,6 +50,7 @@ func TestSchedule(t *testing.T) {
 		"overdue in a pause":    {func(s *Snapshot) { s.Now, s.Cluster.Spec.Paused = saved.Add(48*time.Hour), new(true) }, nothing, "VolumeBackupOverdue"},
 		"failed":                {func(s *Snapshot) { failure(s, time.Time{}) }, backup, "shop/data has failed: full"},
 		"failed after a stop":   {func(s *Snapshot) { failure(s, saved) }, nothing, "shop/data has failed: full"},
+		"two failures":          {twoFailures, "", "shop/data has failed: full (the backups of shop/log have problems too)"},
 		"lost key":              {func(s *Snapshot) { s.NewKey = "new" }, nothing, "demo-volume-key with the key of the backups is missing"},
 		"first key":             {func(s *Snapshot) { s.NewKey, s.Machines = "new", nil }, "create Secret team/demo-volume-key", "No volume needs"},
 		"mistyped rule":         {func(s *Snapshot) { s.Policy.Backups.Claims = []storagev1.ClaimRule{{Match: "shop/date*"}} }, nothing, "the rule shop/date*"},

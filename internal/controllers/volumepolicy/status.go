@@ -15,7 +15,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -85,16 +85,15 @@ func (p *planner) blockedTask() string {
 // backupsCondition states a time instead of an age, which would need a write each minute.
 func (p *planner) backupsCondition() metav1.Condition {
 	const name = storagev1.VolumeBackupsCurrentCondition
-	oldest, zone := p.oldest(), p.Policy.Backups.Schedule.TimeZone
+	oldest, zoneProblem := p.oldest(), volumetasks.ZoneProblem(p.Policy.Backups)
 	switch problem := p.backupProblem(); {
 	case problem != "":
 		return conditions.False(name, storagev1.VolumeBackupFailedReason, problem)
 	case oldest != nil && p.due(oldest.deadline):
 		return conditions.False(name, storagev1.VolumeBackupOverdueReason,
 			fmt.Sprintf("The claim %s has had no backup since %s", oldest.name, cmp.Or(oldest.note.Saved, oldest.note.Since).Format(time.RFC3339)))
-	case windows.Zone(zone) == nil:
-		return conditions.False(name, volumetasks.UnknownTimeZoneReason,
-			fmt.Sprintf("The timeZone %q of the VolumePolicy is unknown, so the backups follow UTC; write a name such as Europe/Berlin", zone))
+	case zoneProblem != "":
+		return conditions.False(name, volumetasks.UnknownTimeZoneReason, zoneProblem)
 	case oldest == nil:
 		return conditions.True(name, storagev1.VolumesSavedReason, "No volume needs a backup")
 	}
@@ -106,28 +105,38 @@ func (p *planner) backupsCondition() metav1.Condition {
 	return conditions.True(name, storagev1.VolumesSavedReason, fmt.Sprintf("Each volume has a backup from %s or later", oldest.note.Saved.Format(time.RFC3339)))
 }
 
-func (p *planner) backupProblem() string {
+// backupProblem describes the first problem, and names the claims with others.
+func (p *planner) backupProblem() (first string) {
 	if p.keyIsLost() {
 		return volumetasks.MissingKey(p.Cluster.Name)
 	}
+	var others []string
 	for _, c := range p.claims {
-		problem := ""
-		for _, t := range p.tasks {
-			switch {
-			case c.deadline.IsZero() || t.Spec.Action != storagev1.Backup || !t.covers(c.name):
-			case t.Status.Blocked && t.byPolicy():
-				return t.describe("is blocked", t.Status.Message)
-			case t.Step == volumetasks.Failed:
-				problem = t.describe("has failed", t.Problem)
-			case t.Step == volumetasks.Succeeded:
-				if problem = ""; t.Problem != "" {
-					problem = t.describe("is saved, but not all went well", t.Problem)
-				}
-			}
-		}
-		if problem != "" {
-			return problem
+		if problem := p.problemOf(c); first == "" {
+			first = problem
+		} else if problem != "" && problem != first {
+			others = append(others, c.name)
 		}
 	}
-	return ""
+	if len(others) > 0 {
+		return fmt.Sprintf("%s (the backups of %s have problems too)", first, plan.JoinFirst(others, maxNamed, ", "))
+	}
+	return first
+}
+
+func (p *planner) problemOf(c *claim) (problem string) {
+	for _, t := range p.tasks {
+		switch {
+		case c.deadline.IsZero() || t.Spec.Action != storagev1.Backup || !t.covers(c.name):
+		case t.Status.Blocked && t.byPolicy():
+			return t.describe("is blocked", t.Status.Message)
+		case t.Step == volumetasks.Failed:
+			problem = t.describe("has failed", t.Problem)
+		case t.Step == volumetasks.Succeeded && t.Problem != "":
+			problem = t.describe("is saved, but not all went well", t.Problem)
+		case t.Step == volumetasks.Succeeded:
+			problem = ""
+		}
+	}
+	return problem
 }

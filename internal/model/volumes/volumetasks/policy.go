@@ -16,10 +16,19 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
 
 // UnknownTimeZoneReason means that the schedule of a VolumePolicy names no known zone, so that its backups follow UTC.
 const UnknownTimeZoneReason = "UnknownTimeZone"
+
+// ZoneProblem is empty unless backups, which may be nil, have that reason.
+func ZoneProblem(backups *storagev1.Backups) string {
+	if backups == nil || windows.Zone(backups.Schedule.TimeZone) != nil {
+		return ""
+	}
+	return fmt.Sprintf("The timeZone %q of the VolumePolicy is unknown, so the backups follow UTC; write a name such as Europe/Berlin", backups.Schedule.TimeZone)
+}
 
 // KeyEntry is the entry of the Secret KeyName with the password of a cluster's repositories.
 const KeyEntry = "password"
