@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -30,14 +31,15 @@ func (t *tool) volumeListCommand() *cobra.Command {
 	var target targetFlags
 	var output format
 	command := &cobra.Command{
-		Use:   "list CLUSTER",
+		Use:   "list [CLUSTER]",
 		Short: "List the local volumes of a cluster",
 		Long: `List the PersistentVolumes on the disks of a cluster's machines, as the controllers last saw them. A Guarded volume
-holds its Machine, a Discarded one may be lost with it, and an Unguarded one belongs to another provisioner.`,
+holds its Machine, a Discarded one may be lost with it, and an Unguarded one belongs to another provisioner.
+Without a name, the cluster is the only one in the namespace.`,
 		Example: "  slipway volume list demo",
-		Args:    oneName("cluster"),
+		Args:    optionalName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			return t.listVolumes(command.Context(), target, arguments[0], output)
+			return t.listVolumes(command.Context(), target, strings.Join(arguments, ""), output)
 		},
 		ValidArgsFunction: t.completeClusters(&target),
 	}
@@ -47,6 +49,10 @@ holds its Machine, a Discarded one may be lost with it, and an Unguarded one bel
 }
 
 func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string, output format) error {
+	name, err := t.orOnlyCluster(ctx, target, name, "name the cluster: slipway volume list CLUSTER")
+	if err != nil {
+		return err
+	}
 	m, cluster, err := t.findCluster(ctx, target, name, harmlessUse)
 	if err != nil {
 		return err

@@ -57,7 +57,7 @@ The controllers put the key into the Secret CLUSTER-volume-key. No backup opens 
 
 func (t *tool) volumeDrillCommand() *cobra.Command {
 	return t.taskCommand(&cobra.Command{
-		Use: "drill [CLAIM]", Short: "Prove that the newest backups of volumes can be restored", Args: optionalClaim,
+		Use: "drill [CLAIM]", Short: "Prove that the newest backups of volumes can be restored", Args: optionalName("claim"),
 		Long: `Restore the newest backup of a claim beside its volume, compare the two, and remove the copy. Each file that has not
 changed since the backup must be equal. The application keeps running, and its machine needs room for the copy.
 Without a claim, all volumes of the cluster with a backup take turns.`,
@@ -67,7 +67,7 @@ Without a claim, all volumes of the cluster with a backup take turns.`,
 
 func (t *tool) volumePruneCommand() *cobra.Command {
 	return t.taskCommand(&cobra.Command{
-		Use: "prune [CLAIM]", Short: "Apply the retention of backups now, and free their space", Args: optionalClaim,
+		Use: "prune [CLAIM]", Short: "Apply the retention of backups now, and free their space", Args: optionalName("claim"),
 		Long: `Remove the backups of a claim that the retention of its VolumePolicy does not keep, and the data that no backup uses.
 The newest backup always stays. It needs no new backup, and works in a full store. Without a claim, it prunes the backups
 of all volumes of the cluster.`,

@@ -44,7 +44,7 @@ claims that the cluster has, whose folder, machine or volume is gone. Both show 
   slipway volume restore default/data-db-0 --cluster demo --from 5e0c7a31 --overwrite --together
   slipway volume restore default/yesterday --cluster demo --from-claim default/data-db-0
   slipway volume restore default/data-db-0 --cluster staging --from-cluster demo`,
-		Args: optionalClaim,
+		Args: optionalName("claim"),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if flags.spec.Claim = strings.Join(arguments, ""); flags.missing || strings.Contains(flags.spec.Claim, "*") {
 				return t.restoreVolumes(command.Context(), *flags)

@@ -30,11 +30,13 @@ func (f *claimFlags) addFlags(command *cobra.Command) {
 	command.ValidArgsFunction = cobra.NoFileCompletions
 }
 
-func optionalClaim(command *cobra.Command, arguments []string) error {
-	if len(arguments) == 0 {
-		return nil
+func optionalName(noun string) cobra.PositionalArgs {
+	return func(command *cobra.Command, arguments []string) error {
+		if len(arguments) == 0 {
+			return nil
+		}
+		return oneName(noun)(command, arguments)
 	}
-	return oneName("claim")(command, arguments)
 }
 
 // claimCommand completes a command whose argument is a claim. That is empty if the command's Args allow it.
@@ -59,17 +61,24 @@ func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context
 	return command
 }
 
-func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *managementCluster, none localvolumes.Tasks, _ error) {
-	if flags.cluster == "" {
-		m, err := t.connect(ctx, flags.target)
-		if err == nil {
-			flags.cluster, err = localvolumes.OnlyCluster(ctx, m.client, m.namespace)
-		}
-		if err != nil {
-			return nil, none, err
-		}
+// orOnlyCluster replaces an empty name. The advice is for a namespace with several Clusters, or none.
+func (t *tool) orOnlyCluster(ctx context.Context, target targetFlags, name, advice string) (string, error) {
+	if name != "" {
+		return name, nil
 	}
-	m, cluster, err := t.findCluster(ctx, flags.target, flags.cluster, destructiveUse)
+	m, err := t.connect(ctx, target)
+	if err != nil {
+		return "", err
+	}
+	return localvolumes.OnlyCluster(ctx, m.client, m.namespace, advice)
+}
+
+func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *managementCluster, none localvolumes.Tasks, _ error) {
+	name, err := t.orOnlyCluster(ctx, flags.target, flags.cluster, "name the cluster with --cluster")
+	if err != nil {
+		return nil, none, err
+	}
+	m, cluster, err := t.findCluster(ctx, flags.target, name, destructiveUse)
 	if err != nil {
 		return nil, none, err
 	}

@@ -32,6 +32,8 @@ func TestVolumeCommands(t *testing.T) {
 	c.expect("volume discard a", 1, "shop/data", "pass --yes")
 	c.expect("volume discard data --yes", 1, "slipway volume list")
 	c.expect("volume list shop", 0, "shop/data", "Guarded", "Unguarded")
+	c.expect("volume list", 0, "shop/data")
+	c.expect("volume list -n kube-system", 2, "slipway volume list CLUSTER")
 	c.expect("volume restore", 2, "--missing")
 	c.expect("volume restore shop/* --from 5e0c7a31", 2, "for one claim")
 	c.expect("volume restore shop/[*", 2, "names no claims")

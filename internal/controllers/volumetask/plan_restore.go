@@ -3,6 +3,7 @@
 package volumetask
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -23,7 +24,8 @@ func (s *state) proposeRestore() string {
 		s.record.Volumes = append(s.record.Volumes, s.firstVolume(s.spec.Claim, claim))
 	case !options.Overwrite && !options.IfMissing:
 		s.withData = s.spec.Claim
-		return fmt.Sprintf("the claim %s has data; restore into a new claim with --from-claim, or give that data up with --overwrite", s.spec.Claim)
+		return fmt.Sprintf("the claim %s has data; give that up with --overwrite, or name a new claim instead and add --from-claim %s",
+			s.spec.Claim, cmp.Or(s.spec.Restore.FromClaim, s.spec.Claim))
 	default:
 		if refusal := s.include(claim); refusal != "" {
 			return refusal

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 var demo = &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
@@ -269,6 +270,17 @@ func TestInterruptedOverwriteNamesTheRest(t *testing.T) {
 		}
 		if strings.Contains(text, "same command") || strings.Count(text, "slipway") != len(groups)-parallel {
 			t.Errorf("got %s", text)
+		}
+	})
+}
+
+func TestInterruptionSaysThatTheTaskContinues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		_, err := Tasks{Client: &controller{}, Cluster: demo}.Run(ctx, storagev1.VolumeTaskSpec{Action: storagev1.Move, Claim: "shop/f"})
+		if text := operations.ErrorText(err); !strings.HasPrefix(text, "interrupted; the task continues, unless you run: slipway volume cancel shop/f") {
+			t.Error(text)
 		}
 	})
 }

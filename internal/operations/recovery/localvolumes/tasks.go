@@ -47,11 +47,11 @@ func ParseClaim(text string) (string, error) {
 	return namespace + "/" + name, nil
 }
 
-// OnlyCluster returns the name of the Cluster for a command without --cluster.
-func OnlyCluster(ctx context.Context, reader client.Reader, namespace string) (string, error) {
+// OnlyCluster returns the name of the Cluster for a command that names none.
+func OnlyCluster(ctx context.Context, reader client.Reader, namespace, advice string) (string, error) {
 	list := &clusterv1.ClusterList{}
 	if err := reader.List(ctx, list, client.InNamespace(namespace), client.Limit(2)); err != nil || len(list.Items) != 1 {
-		return "", cmp.Or(err, operations.UsageErrorf("name the cluster with --cluster; slipway get clusters shows them"))
+		return "", cmp.Or(err, operations.UsageErrorf("%s; slipway get clusters shows them", advice))
 	}
 	return list.Items[0].Name, nil
 }
@@ -130,8 +130,8 @@ func (t Tasks) await(ctx context.Context, task *storagev1.VolumeTask) (string, e
 	switch {
 	case apierrors.IsNotFound(err):
 		return "", errors.New("the task was canceled")
-	case err != nil:
-		return "", fmt.Errorf("%w; the task continues, unless you run: %s", err, t.command("cancel", task.Spec.Claim))
+	case err != nil: // ErrorText would drop the advice from a wrapped error
+		return "", fmt.Errorf("%s; the task continues, unless you run: %s", operations.ErrorText(err), t.command("cancel", task.Spec.Claim))
 	}
 	return t.result(ctx, task)
 }
