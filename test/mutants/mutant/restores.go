@@ -17,8 +17,8 @@ var restoreMutants = []Mutant{
 		Scenario:    "the living majority is cut off",
 		Description: "a machine that does not answer counts as fenced",
 		File:        "internal/controllers/etcdrestore/plan_proposal.go",
-		Old:         "mayRunEtcd(machine, member) && !confirmed",
-		New:         "member.HasData() && !confirmed",
+		Old:         "mayRunEtcd(machine, member) && !isFenced(s, request, machine)",
+		New:         "member.HasData() && !isFenced(s, request, machine)",
 	},
 	{
 		Name: "restore-keeps-lost-machines", Invariant: "no restore without a fence",
