@@ -60,7 +60,7 @@ func (w *workloadCluster) expectFolders(t *testing.T, claims int) {
 	eventually(t, 4*time.Minute, "no copy is left", func() string {
 		all := w.kubectl("", "get", "persistentvolumes", "-o", "name").stdout
 		for _, node := range w.nodes(t) {
-			folders, _ := w.exec(t, node.Name, "ls /var/lib/slipway-volumes 2>/dev/null || true")
+			folders, _ := w.exec(t, node.Name, "ls --hide=lost+found /var/lib/slipway-volumes 2>/dev/null || true")
 			all += " " + folders
 		}
 		if len(strings.Fields(all)) != 2*claims {
