@@ -66,11 +66,11 @@ var volumeMutants = []Mutant{
 var transferMutants = []Mutant{
 	{
 		Name: "move-beside-the-writer", Invariant: "a claim has a whole copy",
-		Scenario:    "the controllers vanish during stops",
-		Description: "a move switches although its Pods have returned to the old copy",
-		File:        "internal/controllers/volumetask/plan_steps.go",
-		Old:         "if s.record.Hold > 0 && step != volumetasks.Copying {",
-		New:         "if false {",
+		Scenario:    "an upgrade takes the volume along",
+		Description: "the last pass does not wait for the end of the Pods",
+		File:        "internal/controllers/volumetask/state.go",
+		Old:         `return pod.Spec.NodeName != ""`,
+		New:         `return pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil`,
 	},
 	{
 		Name: "hold-without-deadline", Invariant: "stopped Pods return without the controllers",
