@@ -110,3 +110,10 @@
 - reason: The rule applies only to an object with the field site, which these versions lack.
   broken:
   - "hostclusters.infrastructure.slipway.dev v1alpha1: new rule !has(oldSelf.status) || !has(oldSelf.status.initialization) || !has(oldSelf.spec.site) || "
+
+- reason: These rules refuse only objects with maxFreezeSeconds, timeZone or freeze, or with the actions Drill and Prune, which these versions lack.
+  broken:
+  - "volumepolicies.storage.slipway.dev v1alpha1.spec.backups.claims[]: new rule !has(self.maxFreezeSeconds) || "
+  - "volumepolicies.storage.slipway.dev v1alpha1.spec.backups.schedule: new rule has(self.at) || !has(self.timeZone)"
+  - "volumetasks.storage.slipway.dev v1alpha1.spec: new rule (!has(self.backup) || self.action == 'Backup') && (!has(self.restore) || "
+  - "volumetasks.storage.slipway.dev v1alpha1.spec.backup: new rule !has(self.stop) || !self.stop || !has(self.freeze) || "
