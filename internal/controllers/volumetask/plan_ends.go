@@ -128,7 +128,7 @@ func (s *state) unlock(on side) *plan.Decision {
 // awaitsPlaces is true while Pods that return still need the scheduler. One that terminates has no place for its successor yet.
 func (s *state) awaitsPlaces() bool {
 	placed := where(s.users, func(pod *corev1.Pod) bool { return isPlaced(pod) && pod.DeletionTimestamp == nil })
-	return len(placed) < s.record.Pods && (s.age() < time.Minute || len(placed) < len(s.users) && s.age() < startTimeout)
+	return len(placed) < s.record.Pods && s.age() < time.Minute
 }
 
 // resume lets the Pods start on one of the copies; nil when nothing is left to do for that.
@@ -189,12 +189,17 @@ func (s *state) revert() *plan.Decision {
 			return s.keepBoth(s.record.Problem)
 		}
 	}
+	owner, cordoned := s.borrowedCordon()
+	lifted := owner == s.id && cordoned
+	if lifted && !s.record.Switched && s.age() > time.Minute/2 && s.isReady(s.record.Source.Node) && slices.ContainsFunc(s.users, s.terminates) {
+		return s.advance(volumetasks.Reverting) // the time for the scheduler begins with the end of the old Pods
+	}
 	if waiting := s.resume(oldCopy); waiting != nil && !s.record.Stopped.IsZero() &&
 		(len(waiting.Actions) > 0 || s.age() < startTimeout && s.isReady(s.record.Source.Node)) {
 		return waiting
 	}
 	// The cordon returns when the Pods have.
-	if owner, before := s.borrowedCordon(); owner == s.id && before && s.awaitsPlaces() {
+	if lifted && s.awaitsPlaces() {
 		return s.wait("waiting until the Pods are on Node %s again", s.record.Source.Node)
 	}
 	return cmp.Or(s.removeCopies(newCopy), s.deleteNewClaims(), s.end(volumetasks.Failed))

@@ -72,7 +72,7 @@ func (s *state) keepHold() *plan.Decision {
 		return s.createHold(present)
 	case s.holdNumber(present).Status.StartTime == nil: // only then does the deadline run
 		return s.wait("waiting until Node %s accepts Pod %s", s.record.Source.Node, s.holdName(present))
-	case s.Now.Sub(s.record.Held).Abs() < renewAfter:
+	case s.Now.Sub(s.record.Held).Abs() < renewAfter && !s.lastsTooLong(s.holdNumber(present)):
 		return s.deleteHolds(func(name string) bool { return name != s.holdName(present) && name != s.holdName(present+1) })
 	case named(s.live.Holds, s.holdName(present+1)) == nil:
 		return s.createHold(present + 1)
@@ -81,35 +81,6 @@ func (s *state) keepHold() *plan.Decision {
 	}
 	s.record.Hold, s.record.Held = s.record.Hold+1, s.now()
 	return s.save("its Pods have a new hold")
-}
-
-// getsEarlySuccessor is true for a Pod that its owner replaces while it still runs, as a ReplicaSet does whatever its Deployment's strategy.
-func getsEarlySuccessor(pod *corev1.Pod) bool {
-	owner := metav1.GetControllerOfNoCopy(pod)
-	return owner != nil && pod.GenerateName != "" && owner.Kind != "StatefulSet" && owner.Kind != "DaemonSet"
-}
-
-// holdSeconds outlasts the grace period of such a Pod, even if that begins just before the next hold is due.
-func (s *state) holdSeconds() int64 {
-	const margin, longestGrace = int64(2 * renewAfter / time.Second), 1 << 20
-	seconds := int64(holdFor / time.Second)
-	for _, pod := range s.users {
-		if isPlaced(pod) && getsEarlySuccessor(pod) {
-			seconds = max(seconds, min(ptr.Deref(pod.Spec.TerminationGracePeriodSeconds, 0), longestGrace)+margin)
-		}
-	}
-	return seconds
-}
-
-// awaitOldWriter returns nil unless only a hold keeps a successor from writing beside a Pod that terminates.
-func (s *state) awaitOldWriter() *plan.Decision {
-	holds := slices.ContainsFunc(s.live.Holds, func(hold corev1.Pod) bool { return !hasEnded(&hold) && hold.DeletionTimestamp == nil })
-	for _, pod := range s.users {
-		if holds && pod.DeletionTimestamp != nil && getsEarlySuccessor(pod) && pod.Spec.NodeName == s.record.Source.Node && s.isReady(pod.Spec.NodeName) {
-			return s.wait("waiting for the end of Pod %s, so that its successor does not write beside it", pod.Name)
-		}
-	}
-	return nil
 }
 
 // releaseHolds leaves the holds while they keep a second writer away.

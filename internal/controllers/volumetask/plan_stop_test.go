@@ -173,8 +173,11 @@ func TestPodsCanReturnToACordonedNode(t *testing.T) {
 	node.Spec.Unschedulable, node.Annotations = false, map[string]string{volumetasks.CordonAnnotation: "e3b98a4da3 true"}
 	r.record.Step, r.live.Holds, r.live.Volumes, r.live.Pods[0].Spec.NodeName = volumetasks.Reverting, nil, r.live.Volumes[:1], ""
 	r.expect(t, "waiting until the Pods are on Node a again")
-	r.live.Pods[0].Spec.NodeName, r.live.Pods[0].DeletionTimestamp, r.Now = "a", &metav1.Time{Time: r.Now}, r.Now.Add(2*time.Minute)
+	r.live.Pods[0].Spec.NodeName, r.live.Pods[0].DeletionTimestamp = "a", &metav1.Time{Time: r.Now.Add(time.Hour)}
 	r.expect(t, "waiting until the Pods are on Node a again")
+	r.Now = r.Now.Add(10 * time.Minute)
+	r.expect(t, "its next step is Reverting")
+	r.record.Since = r.Now
 	r.live.Pods[0].DeletionTimestamp = nil
 	r.expect(t, "/spec/unschedulable true")
 }
@@ -281,8 +284,21 @@ func TestSuccessorWaitsForTheOldWriter(t *testing.T) {
 		if owner == "ReplicaSet" {
 			r.expect(t, "waiting for the end of Pod db-0, so that its successor")
 			r.expectStopped(t, storagev1.PodsHeldReason)
-			r.live.Pods[0].Status.Phase = corev1.PodSucceeded
+			r.live.Nodes[0].Status.Conditions = nil
+			r.expect(t, "remove the new copy") // and not the hold
+			r.Now = r.Now.Add(afterGrace)
 		}
 		r.expect(t, "delete Pod kube-system/slipway-hold-")
 	}
+}
+
+func TestLongHoldEndsWithItsPod(t *testing.T) {
+	r := runningAt(t, volumetasks.Stopping, "uid: p}", "uid: p, generateName: db-, ownerReferences: [{kind: ReplicaSet, controller: true}]}",
+		"containers: [{}]", "terminationGracePeriodSeconds: 3600")
+	r.live.Pods[0].DeletionTimestamp = &metav1.Time{Time: r.Now.Add(time.Hour)}
+	r.expect(t, "waiting for the end of Pod db-0")
+	r.Now = r.Now.Add(10 * time.Minute)
+	r.expect(t, `"activeDeadlineSeconds":3060`)
+	r.record.Held, r.live.Pods = r.Now, nil
+	r.expect(t, `"activeDeadlineSeconds":90`)
 }

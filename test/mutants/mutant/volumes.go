@@ -76,9 +76,9 @@ var transferMutants = []Mutant{
 		Name: "hold-without-deadline", Invariant: "stopped Pods return without the controllers",
 		Scenario:    "the controllers vanish during stops",
 		Description: "the hold of stopped Pods outlasts the controllers",
-		File:        "internal/controllers/volumetask/plan_hold.go",
-		Old:         "seconds := int64(holdFor / time.Second)",
-		New:         "seconds := int64(100 * holdFor / time.Second)",
+		File:        "internal/controllers/volumetask/plan_writers.go",
+		Old:         "return seconds",
+		New:         "return 100 * seconds",
 	},
 	{
 		Name: "release-beside-the-writer", Invariant: "a claim has one writer",
