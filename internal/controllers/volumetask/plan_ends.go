@@ -117,6 +117,8 @@ func (s *state) unlock(on side) *plan.Decision {
 		return cmp.Or(attaching, s.startBarePods(), s.returnCordon())
 	case on == newCopy:
 		return cmp.Or(attaching, releasing, s.startBarePods(), s.returnCordon())
+	case s.record.Hold == 0 && s.awaitOldWriter() != nil:
+		return s.awaitOldWriter()
 	case attaching != nil && len(attaching.Actions) == 0: // it waits for a person
 		return cmp.Or(releasing, attaching)
 	case s.awaitsPlaces():

@@ -292,6 +292,14 @@ func TestSuccessorWaitsForTheOldWriter(t *testing.T) {
 	}
 }
 
+func TestVolumeReturnsAfterTheOldWriter(t *testing.T) {
+	r := runningAt(t, volumetasks.Reverting, "uid: p}", "uid: p, generateName: db-, ownerReferences: [{kind: ReplicaSet, controller: true}]}")
+	r.record.Hold, r.live.Holds, r.live.Volumes, r.live.Pods[0].DeletionTimestamp = 0, nil, r.live.Volumes[1:], &metav1.Time{Time: r.Now}
+	r.expect(t, "so that its successor")
+	r.live.Pods = nil
+	r.expect(t, "create PersistentVolume pvc-1")
+}
+
 func TestLongHoldEndsWithItsPod(t *testing.T) {
 	r := runningAt(t, volumetasks.Stopping, "uid: p}", "uid: p, generateName: db-, ownerReferences: [{kind: ReplicaSet, controller: true}]}",
 		"containers: [{}]", "terminationGracePeriodSeconds: 3600")

@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // afterGrace is how long a Pod may still write after the end of its grace period.
@@ -49,12 +50,14 @@ func (s *state) lastsTooLong(hold *corev1.Pod) bool {
 	return ptr.Deref(hold.Spec.ActiveDeadlineSeconds, 0) > usual && s.holdSeconds() == usual
 }
 
-// awaitOldWriter returns nil unless only a hold keeps a successor from writing beside a Pod that terminates. A Node that is not ready gets
-// only some minutes, because the restore of its volumes waits for the task.
+// awaitOldWriter returns nil unless only a hold, or the lack of a volume, keeps a successor from writing beside a Pod that terminates. A Node
+// that is not ready gets only some minutes, because the restore of its volumes waits for the task.
 func (s *state) awaitOldWriter() *plan.Decision {
 	holds := slices.ContainsFunc(s.live.Holds, func(hold corev1.Pod) bool { return !hasEnded(&hold) && hold.DeletionTimestamp == nil })
+	detached := s.record.Hold == 0 && s.isReady(s.record.Source.Node) &&
+		slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool { return s.liveVolume(v) == nil })
 	for _, pod := range s.users {
-		if holds && s.terminates(pod) && getsEarlySuccessor(pod) && (s.isReady(pod.Spec.NodeName) || s.age() < startTimeout) {
+		if (holds || detached) && s.terminates(pod) && getsEarlySuccessor(pod) && (s.isReady(pod.Spec.NodeName) || s.age() < startTimeout) {
 			return s.wait("waiting for the end of Pod %s, so that its successor does not write beside it", pod.Name)
 		}
 	}
