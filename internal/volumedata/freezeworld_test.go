@@ -170,7 +170,7 @@ func (w *frozenWorld) backup() func(problem string) volumetasks.Result {
 
 // interrupt stops the agent in the middle of a pause, which a large file that has just changed makes long enough.
 func (w *frozenWorld) interrupt(pod testPod) (agent int, result func(string) volumetasks.Result) {
-	w.must(os.Truncate(w.folders[0]+"/count", 8), os.RemoveAll(w.root+"a/run/slipway-freeze/next"))
+	w.must(os.Truncate(w.folders[0]+"/count", 8), os.RemoveAll(w.root+"a/run/slipway/freeze/next"))
 	w.shell(`head -c 96M /dev/zero >>"$1"`, w.folders[0]+"/count")
 	result = w.backup()
 	w.await("the Pod is frozen", pod.frozen)

@@ -169,7 +169,7 @@ func (d databases) interruptPause(t *testing.T, db frozenApp, signal string) {
 	output, err := d.exec(t, d.node, fmt.Sprintf(`set -e; groups=$(find /sys/fs/cgroup -type d -name '*pod%s.slice')
 frozen() { grep -qsE 'FROZEN|frozen 1' $(printf '%%s/freezer.state ' $groups) $(printf '%%s/cgroup.events ' $groups); }
 until frozen; do [ $SECONDS -lt 200 ]; touch %[2]s/large; sleep 0.02; done
-agent=$(awk '/FLOCK/ && $6 ~ /:'$(stat -c %%i /run/slipway-freeze)'$/ {print $5}' /proc/locks)
+agent=$(awk '/FLOCK/ && $6 ~ /:'$(stat -c %%i /run/slipway/freeze)'$/ {print $5}' /proc/locks)
 kill -%[3]s $agent; began=$SECONDS; [ %[3]s = KILL ] || frozen
 while frozen; do [ $((SECONDS - began)) -lt 60 ]; sleep 0.05; done
 echo "thawed after $((SECONDS - began)) s"; rm %[2]s/large; [ %[3]s = KILL ] || kill -CONT $agent`,

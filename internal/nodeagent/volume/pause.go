@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	// pauseFolder is in memory, so a reboot ends its records together with the freezes. Its lock allows one pause at a time.
-	pauseFolder = "/run/slipway-freeze"
+	// pauseFolder is in memory, so a reboot ends its records together with the freezes. The cleaning of a host removes its parent.
+	// Its lock allows one pause at a time.
+	pauseFolder = "/run/slipway/freeze"
 	// After a pause the machine waits recovery times as long, up to longestRecovery. Two pauses would otherwise be one for a probe.
 	recovery, longestRecovery = 3, time.Minute
 	shell                     = "/bin/sh"
