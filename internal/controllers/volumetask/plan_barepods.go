@@ -29,7 +29,7 @@ func (s *state) keptPods() map[string][]byte { return ptr.Deref(s.live.Kept, cor
 func (s *state) barePodWarning() string {
 	for _, pod := range s.returning() {
 		if metav1.GetControllerOfNoCopy(pod) == nil {
-			return fmt.Sprintf("if the controllers are killed while Pod %s terminates, it stays away until they return; give it a Deployment%s", pod.Name, s.orFreeze())
+			return fmt.Sprintf("if the controllers are killed while Pod %s terminates, it stays away until they return; use a StatefulSet%s", pod.Name, s.orFreeze())
 		}
 	}
 	return ""

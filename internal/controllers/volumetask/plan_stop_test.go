@@ -256,8 +256,8 @@ func TestPauseEndsBeforeAProbeRestarts(t *testing.T) {
 
 func TestPodWithoutAControllerIsWarnedOf(t *testing.T) {
 	for want, changes := range map[string][]string{
-		"give it a Deployment": {},
-		"give it a Deployment, or choose the consistency Freeze": {"Move}}", stopBackup},
+		"use a StatefulSet": {},
+		"use a StatefulSet, or choose the consistency Freeze": {"Move}}", stopBackup},
 	} {
 		if got := newState(snapshotWith(t, changes...)).barePodWarning(); !strings.HasSuffix(got, want) {
 			t.Errorf("want %q, got %q", want, got)
