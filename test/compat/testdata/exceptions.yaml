@@ -113,7 +113,7 @@
 
 - reason: These rules refuse only objects with maxFreezeSeconds, timeZone or freeze, or with the actions Drill and Prune, which these versions lack.
   broken:
-  - "volumepolicies.storage.slipway.dev v1alpha1.spec.backups.claims[]: new rule !has(self.maxFreezeSeconds) || "
+  - "volumepolicies.storage.slipway.dev v1alpha1.spec.backups.claims[]: new rule !has(self.maxFreezeSeconds) || has(self.consistency) && self.consistency == 'Freeze'"
   - "volumepolicies.storage.slipway.dev v1alpha1.spec.backups.schedule: new rule has(self.at) || !has(self.timeZone)"
-  - "volumetasks.storage.slipway.dev v1alpha1.spec: new rule (!has(self.backup) || self.action == 'Backup') && (!has(self.restore) || "
-  - "volumetasks.storage.slipway.dev v1alpha1.spec.backup: new rule !has(self.stop) || !self.stop || !has(self.freeze) || "
+  - "volumetasks.storage.slipway.dev v1alpha1.spec: new rule (!has(self.backup) || self.action == 'Backup') && (!has(self.restore) || self.action == 'Restore') && (!has(self.toMachine) || self.action in ['Move', 'Restore'])"
+  - "volumetasks.storage.slipway.dev v1alpha1.spec.backup: new rule !has(self.stop) || !self.stop || !has(self.freeze) || !self.freeze"
