@@ -37,7 +37,8 @@ spec:
       openAPIV3Schema:
         description: |-
           ClusterSettings gives Clusters of its namespace their network, add-ons, registries and other settings. An annotation with the same purpose
-          overrides a field. A Cluster keeps the last value of a field that is removed, also when the object is deleted or no longer selects it.
+          overrides a field. With a built-in class of version 2, or with resetOnRemoval, a setting returns to its default when you remove its field or
+          the object, or when the object no longer selects the Cluster. Other Clusters keep the last value.
         properties:
           apiVersion:
             description: |-
@@ -201,6 +202,12 @@ spec:
                     - None
                     type: string
                 type: object
+              priority:
+                description: |-
+                  priority decides between objects that give a Cluster different values for a field: the highest applies, and equal ones are a conflict.
+                  It is 0 by default.
+                format: int32
+                type: integer
               registries:
                 description: registries are the mirrors, authorities and credentials
                   with which nodes pull images.
@@ -212,6 +219,11 @@ spec:
                     pattern: ^[-.a-z0-9]*$
                     type: string
                 type: object
+              resetOnRemoval:
+                description: |-
+                  resetOnRemoval returns a setting to its default when this object no longer gives it. Clusters of the built-in classes of version 2
+                  always do that.
+                type: boolean
               rollout:
                 description: rollout spreads a change over the running Clusters. New
                   Clusters get the settings at once.
@@ -229,6 +241,14 @@ spec:
                       a wave, such as 10 or 5%; one by default. The next wave begins
                       when these are healthy.
                     x-kubernetes-int-or-string: true
+                  minHealthySeconds:
+                    description: minHealthySeconds is the time for which the Clusters
+                      of a wave must stay healthy before the next wave begins; at
+                      most 30 days.
+                    format: int32
+                    maximum: 2592000
+                    minimum: 0
+                    type: integer
                 type: object
               runPodsWithoutWorkers:
                 description: runPodsWithoutWorkers lets Pods run on the control plane

@@ -350,6 +350,10 @@ spec:
                   but not in spec.claim.
                 maxLength: 100
                 type: string
+              internalPortsClosed:
+                description: internalPortsClosed is true if Slipway's rules on the
+                  host admit only admittedNodes to etcd, the kubelet and the tunnel.
+                type: boolean
               state:
                 description: state is Available, Unreachable, Unfit, Foreign, Claimed,
                   Cleaning or Quarantined.

@@ -195,6 +195,14 @@ spec:
                       a wave, such as 10 or 5%. The next wave begins when these are
                       upgraded and available.
                     x-kubernetes-int-or-string: true
+                  minHealthySeconds:
+                    description: minHealthySeconds is the time for which the Clusters
+                      of a wave must stay available before the next wave begins; at
+                      most 30 days.
+                    format: int32
+                    maximum: 2592000
+                    minimum: 0
+                    type: integer
                   versions:
                     description: |-
                       versions are the approved versions, such as v1.37.3. A Cluster gets the newest one of its own minor version, and never an older

@@ -8,7 +8,8 @@ import (
 )
 
 // ClusterSettings gives Clusters of its namespace their network, add-ons, registries and other settings. An annotation with the same purpose
-// overrides a field. A Cluster keeps the last value of a field that is removed, also when the object is deleted or no longer selects it.
+// overrides a field. With a built-in class of version 2, or with resetOnRemoval, a setting returns to its default when you remove its field or
+// the object, or when the object no longer selects the Cluster. Other Clusters keep the last value.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=clustersettings,singular=clustersettings,scope=Namespaced,categories=cluster-api
@@ -72,6 +73,16 @@ type ClusterSettingsSpec struct {
 	// +kubebuilder:validation:XValidation:rule="(!has(self.matchLabels) || self.matchLabels.all(k, !format.qualifiedName().validate(k).hasValue() && !format.labelValue().validate(self.matchLabels[k]).hasValue())) && (!has(self.matchExpressions) || self.matchExpressions.all(e, !format.qualifiedName().validate(e.key).hasValue() && (!has(e.values) || e.values.all(v, !format.labelValue().validate(v).hasValue()))))",message="clusterSelector asks for a label that cannot be: write each key as a name or prefix/name, and key and value each as at most 63 letters, digits, '-', '_' and '.' that begin and end with a letter or digit"
 	ClusterSelector *metav1.LabelSelector `json:"clusterSelector,omitempty"`
 
+	// priority decides between objects that give a Cluster different values for a field: the highest applies, and equal ones are a conflict.
+	// It is 0 by default.
+	// +optional
+	Priority *int32 `json:"priority,omitempty"`
+
+	// resetOnRemoval returns a setting to its default when this object no longer gives it. Clusters of the built-in classes of version 2
+	// always do that.
+	// +optional
+	ResetOnRemoval *bool `json:"resetOnRemoval,omitempty"`
+
 	// rollout spreads a change over the running Clusters. New Clusters get the settings at once.
 	// +optional
 	Rollout Rollout `json:"rollout,omitempty,omitzero"`
@@ -130,6 +141,12 @@ type Rollout struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	ChangeFirst string `json:"changeFirst,omitempty"`
+
+	// minHealthySeconds is the time for which the Clusters of a wave must stay healthy before the next wave begins; at most 30 days.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=2592000
+	MinHealthySeconds int32 `json:"minHealthySeconds,omitempty"`
 }
 
 // Network is the network of Pods.

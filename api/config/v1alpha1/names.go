@@ -12,7 +12,18 @@ const (
 	SettingsRefusedReason = "SettingsRefused"
 	// NoClustersReason: the settings select no Cluster.
 	NoClustersReason = "NoClusters"
+	// WaitingForWaveReason: a Cluster is not healthy with the change, and others wait for it.
+	WaitingForWaveReason = "WaitingForWave"
+	// RemovalStartsSoonReason: a removed value waits a few seconds for the rest of its commit.
+	RemovalStartsSoonReason = "RemovalStartsSoon"
+	// OverriddenReason: all Clusters have got the settings, and the annotation of one gives a field another value. The condition is true.
+	OverriddenReason = "Overridden"
+	// WithoutEffectReason: a value has come too late for a Cluster, or lacks another one that it needs.
+	WithoutEffectReason = "WithoutEffect"
 )
+
+// WaitingForSettingsReason is that of a rollout of Machines which starts when its Cluster has got another update strategy.
+const WaitingForSettingsReason = "WaitingForSettings"
 
 // ProgramsAvailableCondition of a Cluster is present, and false, while the controllers lack a bundle or an image for its machines.
 const ProgramsAvailableCondition = "ProgramsAvailable"

@@ -79,6 +79,16 @@ func (in *ClusterSettingsSpec) DeepCopyInto(out *ClusterSettingsSpec) {
 		*out = new(v1.LabelSelector)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Priority != nil {
+		in, out := &in.Priority, &out.Priority
+		*out = new(int32)
+		**out = **in
+	}
+	if in.ResetOnRemoval != nil {
+		in, out := &in.ResetOnRemoval, &out.ResetOnRemoval
+		*out = new(bool)
+		**out = **in
+	}
 	in.Rollout.DeepCopyInto(&out.Rollout)
 	in.Network.DeepCopyInto(&out.Network)
 	if in.Addons != nil {

@@ -197,6 +197,10 @@ type HostStatus struct {
 	// +kubebuilder:validation:MaxItems=5000
 	AdmittedNodes []string `json:"admittedNodes,omitempty"`
 
+	// internalPortsClosed is true if Slipway's rules on the host admit only admittedNodes to etcd, the kubelet and the tunnel.
+	// +optional
+	InternalPortsClosed bool `json:"internalPortsClosed,omitempty"`
+
 	// foreignClaimID is the id of a claim that is on the host but not in spec.claim.
 	// +optional
 	// +kubebuilder:validation:MaxLength=100

@@ -163,6 +163,12 @@ type PatchVersions struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	ChangeFirst string `json:"changeFirst,omitempty"`
+
+	// minHealthySeconds is the time for which the Clusters of a wave must stay available before the next wave begins; at most 30 days.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=2592000
+	MinHealthySeconds int32 `json:"minHealthySeconds,omitempty"`
 }
 
 // Reboots configures the reboots that Hosts ask for.
