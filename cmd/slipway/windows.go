@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/gates"
@@ -28,6 +29,10 @@ func unavailableKinds(options cli.ControllerOptions) (kinds []schema.GroupKind) 
 	}
 	if options.Disabled.Has(partSettings) {
 		kinds = append(kinds, settings.Kind.GroupKind())
+	}
+	if options.Disabled.Has(cli.PartHosts) {
+		kinds = append(kinds, schema.GroupKind{Group: hostsv1.GroupVersion.Group, Kind: hostsv1.HostKind},
+			schema.GroupKind{Group: hostsv1.GroupVersion.Group, Kind: hostsv1.HostClusterKind})
 	}
 	return kinds
 }

@@ -342,6 +342,8 @@ rules:
   resources:
   - clustersettings
   verbs:
+  - create
+  - delete
   - get
   - list
   - patch
@@ -2567,6 +2569,7 @@ spec:
       "slipway.dev/public-variables": {"role": "setting", "on": "ClusterClass", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(public-.{6,12}|.{6,12}riables)$"},
       "slipway.dev/max-changing-clusters": {"role": "setting", "on": "ClusterClass, HelmChartProxy", "pattern": "^(\\s*\\+?0*[1-9][0-9]{0,15}%?\\s*)$", "type": "a number such as 10, or a percentage such as 5%", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(max-changi.{8,14}|.{8,14}g-clusters)$"},
       "slipway.dev/change-first": {"role": "setting", "on": "ClusterClass, HelmChartProxy", "pattern": "", "type": "a label selector", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(chang.{5,9}|.{5,9}first)$"},
+      "slipway.dev/min-healthy-seconds": {"role": "setting", "on": "ClusterClass, HelmChartProxy", "pattern": "^([0-9]{1,7})$", "type": "a number of seconds such as 600", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(min-healt.{7,13}|.{7,13}y-seconds)$"},
       "slipway.dev/keep-release": {"role": "setting", "on": "HelmChartProxy, HelmReleaseProxy", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(keep-.{5,9}|.{5,9}lease)$"},
       "slipway.dev/safe-defaults": {"role": "setting", "on": "KubeadmControlPlane", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(safe-d.{5,9}|.{5,9}faults)$"},
       "slipway.dev/create-one-by-one": {"role": "setting", "on": "KubeadmControlPlane", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(create-o.{6,12}|.{6,12}e-by-one)$"},
@@ -2601,7 +2604,7 @@ spec:
       "slipway.dev/etcd-restore", "etcd.slipway.dev/snapshots", "slipway.dev/images",
       "slipway.dev/moves", "slipway.dev/provided-addresses", "slipway.dev/variables",
       "maintenance.slipway.dev/patched-to", "slipway.dev/kinds-in-use", "slipway.dev/revisions",
-      "slipway.dev/open-wave", "slipway.dev/not-applied", "slipway.dev/resolved-chart",
+      "slipway.dev/open-wave", "slipway.dev/resets", "slipway.dev/not-applied", "slipway.dev/resolved-chart",
       "slipway.dev/helm-release", "slipway.dev/in-wave", "slipway.dev/values-template",
       "slipway.dev/last-cluster", "slipway.dev/hold-join", "slipway.dev/etcd-care",
       "slipway.dev/initialized", "slipway.dev/patch-rules", "slipway.dev/patch-annotations",

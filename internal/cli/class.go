@@ -26,7 +26,7 @@ type classFlags struct {
 
 func (f *classFlags) addFlags(command *cobra.Command) {
 	flags := command.Flags()
-	flags.StringVar(&f.class, "class", "", "ClusterClass that describes the cluster: NAME or NAMESPACE/NAME; built in: "+strings.Join(builtin.Names, ", "))
+	flags.StringVar(&f.class, "class", "", "ClusterClass that describes the cluster: NAME or NAMESPACE/NAME; built in: "+strings.Join(builtin.Current, ", "))
 	flags.StringArrayVar(&f.Values, "set", nil, "value of a variable of the class, such as cpu=4 or limits.pods=200; may be repeated")
 	flags.StringToIntVar(&f.Workers, "workers", nil, "number of worker machines by their class, such as small=3,large=1")
 	flags.StringToIntVar(&f.Pools, "pools", nil, "number of machines in MachinePools by their class, such as spot=3")

@@ -5,6 +5,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -12,7 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/outline"
+	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 func (t *tool) describeCommand() *cobra.Command {
@@ -81,22 +84,39 @@ func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name stri
 	root := outline.New(tree, options)
 	if output != formatTable {
 		described := newTreeRowOutput(root)
-		described.Settings = outline.Settings(tree)
+		described.Settings, described.HeldWaves = outline.Settings(tree), outline.HeldWaves(tree)
 		return output.print(t.out, described)
 	}
 	width := terminalWidth(t.out)
 	if options.Wide {
 		width = 0
 	}
-	rows := [][]string{{"SETTING", "VALUE", "FROM"}}
-	for _, setting := range outline.Settings(tree) {
-		rows = append(rows, []string{setting.Field, orDash(setting.Value), setting.Source})
-	}
-	if err := writeTree(t.out, root, t.now(), width); err != nil || len(rows) == 1 {
+	if err := writeTree(t.out, root, t.now(), width); err != nil {
 		return err
 	}
-	fmt.Fprintln(t.out)
-	return writeTable(t.out, rows)
+	return writeSettings(t.out, tree)
+}
+
+func writeSettings(out io.Writer, tree clustertree.Tree) error {
+	rows, notes := [][]string{{"SETTING", "VALUE", "FROM"}}, []string{}
+	for _, setting := range outline.Settings(tree) {
+		if setting.State != "" {
+			setting.Source += " (" + setting.State + ")"
+		}
+		rows, notes = append(rows, []string{setting.Field, orDash(setting.Value), setting.Source}), append(notes, setting.Notes...)
+	}
+	if len(rows) == 1 {
+		return nil
+	}
+	fmt.Fprintln(out)
+	err := writeTable(out, rows)
+	for _, wave := range outline.HeldWaves(tree) {
+		notes = append(notes, wave.Object+": "+wave.Message)
+	}
+	for _, note := range notes {
+		fmt.Fprintf(out, "\n%s\n", terminal.EscapeLine(note))
+	}
+	return err
 }
 
 // treeRowOutput is an outline.Row in JSON and YAML output.
@@ -110,6 +130,7 @@ type treeRowOutput struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 	Children   []treeRowOutput    `json:"children,omitempty"`
 	Settings   []outline.Setting  `json:"settings,omitempty"`
+	HeldWaves  []outline.HeldWave `json:"heldWaves,omitempty"`
 }
 
 func newTreeRowOutput(b outline.Row) treeRowOutput {

@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
@@ -71,12 +72,12 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 }
 
 // permittedKinds adds the kind Event, and removes optional kinds that the user may not list. Without events, only some details
-// are missing, and roles for clusters without pools, charts or windows need not name their kinds.
+// are missing, and roles for clusters without pools, charts, windows or settings need not name their kinds.
 func (m *managementCluster) permittedKinds(ctx context.Context, kinds []schema.GroupVersionKind, namespace string) ([]schema.GroupVersionKind, error) {
 	var permitted []schema.GroupVersionKind
 	for _, kind := range append(slices.Clone(kinds), clustertree.EventKind) {
 		if kind == clustertree.EventKind || strings.HasSuffix(kind.Kind, clusterv1.MachinePoolKind) || clustertree.IsOfCharts(kind.Kind) ||
-			kind.Group == windows.PolicyKind.Group {
+			kind.Group == windows.PolicyKind.Group || kind.Group == settings.Kind.Group {
 			list := &unstructured.UnstructuredList{}
 			list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 			if err := m.client.List(ctx, list, client.InNamespace(namespace), client.Limit(1)); apierrors.IsForbidden(err) {
@@ -106,7 +107,9 @@ func (m *managementCluster) readClusterTree(ctx context.Context, cluster *cluste
 	if err != nil {
 		return clustertree.Tree{}, err
 	}
-	return clustertree.New(objects, cluster.Name)
+	tree, err := clustertree.New(objects, cluster.Name)
+	tree.SettingsHidden = !slices.Contains(kinds, settings.Kind)
+	return tree, err
 }
 
 func listAll(ctx context.Context, reader client.Reader, kinds []schema.GroupVersionKind, namespace string) ([]*unstructured.Unstructured, error) {

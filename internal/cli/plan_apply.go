@@ -65,7 +65,7 @@ missing in the files stay.`,
 	f.BoolVar(&flags.dryRun, "dry-run", false, "only show the plan")
 	f.Bool("server-side", true, "has no effect; for command lines of kubectl")
 	_ = f.MarkHidden("server-side")
-	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until the machines and charts of the affected clusters are up to date and available")
+	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until the machines, settings and charts of the affected clusters are up to date and available")
 	return command
 }
 
@@ -94,7 +94,7 @@ func (t *tool) applyFiles(ctx context.Context, in io.Reader, flags applyFlags) e
 	} else if err != nil {
 		return err
 	}
-	clusters, deadline := proposal.Clusters(), time.Now().Add(flags.wait)
+	clusters := proposal.Clusters()
 	if proposal.Changed() == 0 {
 		fmt.Fprintln(t.err, "Nothing to apply: the files change no object.")
 	} else {
@@ -106,6 +106,18 @@ func (t *tool) applyFiles(ctx context.Context, in io.Reader, flags applyFlags) e
 		}
 		return nil
 	}
+	return t.waitForProposal(ctx, m, proposal, time.Now().Add(flags.wait))
+}
+
+func (t *tool) waitForProposal(ctx context.Context, m *managementCluster, proposal *changes.Proposal, deadline time.Time) (err error) {
+	clusters := proposal.Clusters()
+	// Settings decide how running clusters change, and are applied only when new ones are ready.
+	report := func(state string) { fmt.Fprintln(t.err, state) }
+	if !slices.ContainsFunc(clusters, proposal.Creates) {
+		if err := proposal.AwaitSettings(ctx, deadline, report); err != nil {
+			return err
+		}
+	}
 	for _, key := range clusters {
 		if proposal.Creates(key) {
 			err = t.waitForCluster(ctx, m, key, timeLeft(deadline), newProgress(t.err, t.now))
@@ -116,7 +128,10 @@ func (t *tool) applyFiles(ctx context.Context, in io.Reader, flags applyFlags) e
 			return err
 		}
 	}
-	return proposal.AwaitCharts(ctx, deadline, func(state string) { fmt.Fprintln(t.err, state) })
+	if err := proposal.AwaitSettings(ctx, deadline, report); err != nil {
+		return err
+	}
+	return proposal.AwaitCharts(ctx, deadline, report)
 }
 
 func (t *tool) newReview(ctx context.Context, m *managementCluster, flags applyFlags) changes.Review {

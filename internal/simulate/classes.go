@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
@@ -26,6 +27,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // ClusterEffect is the effect of a changed ClusterClass on one of its Clusters.
@@ -133,6 +135,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	visible := visibilityFor(ctx, options)
 	for _, dryRun := range options.DryRuns {
 		forecast.Changes = append(forecast.Changes, visible.diff(dryRun.Before, dryRun.After))
+		if dryRun.After.GetKind() == settings.Kind.Kind {
+			namespaces[dryRun.After.GetNamespace()] = true
+		}
 	}
 	options.Source.Namespaces = slices.Sorted(maps.Keys(namespaces))
 	crds, err := ReadCRDs(ctx, options.Source.Reader, nil)
@@ -158,6 +163,10 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 			simulator.Store.AcceptDryRun(dryRun.After)
 		}
 	}
+	simulator.addSettingChanges(ctx, &forecast.rest, options)
+	if err := simulator.settleSettings(ctx, &forecast); err != nil {
+		return forecast, err
+	}
 	policies, err := simulator.removePolicies(ctx)
 	if err != nil {
 		return forecast, err
@@ -173,6 +182,12 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	}
 	for _, cluster := range newClusters {
 		simulator.Store.AcceptDryRun(cluster)
+	}
+	if len(newClusters) > 0 { // they may name a built-in class
+		err = simulator.settleSettings(ctx, &forecast)
+	}
+	if err != nil {
+		return forecast, err
 	}
 	simulator.removeWaves(classes)
 	simulator.validateClassWrites()
@@ -191,6 +206,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		}
 	}
 	forecast.rest.addSettings(ctx, options)
+	simulator.addSettingRemarks(&forecast.rest, options.DryRuns)
 	err = simulator.forecastCharts(ctx, options, clusters, &forecast.rest)
 	return forecast, err
 }
@@ -238,6 +254,7 @@ func (s *Simulator) removeWaves(classes []types.NamespacedName) {
 			annotations := changed.GetAnnotations()
 			delete(annotations, waves.MaxChangingAnnotation)
 			delete(annotations, waves.FirstAnnotation)
+			delete(annotations, waves.MinHealthyAnnotation)
 			changed.SetAnnotations(annotations)
 			s.Store.Load(changed)
 		}
@@ -259,6 +276,9 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 			return effect, err
 		}
 		switch {
+		case next.Outcome.Reason == configv1.WaitingForSettingsReason:
+			s.now = s.now.Add(settings.CommitTime)
+			continue
 		case next.Outcome.Kind == plan.Blocked, next.Outcome.Reason == runtimev1.ExtensionFailedReason:
 			effect.Refused = next.Outcome.Message
 		case len(next.Violations) > 0:

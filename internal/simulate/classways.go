@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
@@ -67,7 +67,7 @@ func (s *Simulator) renamesHosts(before, after *unstructured.Unstructured) bool 
 	_, change.To = s.machineFrom(after, false)
 	config, _ := change.To.Bootstrap.Config()
 	return change.To.Infrastructure.Kind == hostsv1.HostMachineKind && change.Fields() == route.NamesField &&
-		keys.Value(after, inplace.StrategyAnnotation) == "" && len(config.PostKubeadmCommands) == 0
+		effective.Of(after).UpdateStrategy.Value == "" && len(config.PostKubeadmCommands) == 0
 }
 
 // releasesRollout reports whether a new strategy allows the replacement of machines that are outdated already.

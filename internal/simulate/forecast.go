@@ -54,6 +54,8 @@ type Forecast struct {
 	Losses []string `json:"losses,omitempty"`
 	// Changes are the changes by the apply itself, in the order of the applied objects.
 	Changes []Change `json:"changes"`
+	// Settings are the values that running Clusters get or lose, and then those of the files that are kept, overridden or without effect.
+	Settings []string `json:"settings,omitempty"`
 	Report
 	// Classes describes the effects of changed classes on their Clusters; nil if none is changed. The other fields then have
 	// only the changes, charts and notes.
@@ -137,14 +139,15 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	simulator.awaitsWindows = len(simulator.policies()) > 0
 	before := simulator.machineObjects()
-	settingLosses := simulator.typedSettingLosses(ctx, options)
+	simulator.addSettingChanges(ctx, &forecast, options)
 	reason, err := simulator.runWithTimeout(ctx, began(), options.Timeout)
 	if err != nil {
 		return forecast, err
 	}
 	forecast.Report, forecast.Notes, forecast.Hosts = simulator.Report(options.Details), append(result.Notes, simulator.Notes...), simulator.hosts
 	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
-	forecast.Losses = append(simulator.volumeLosses(before), settingLosses...)
+	forecast.Losses = append(simulator.volumeLosses(before), forecast.Losses...)
+	simulator.addSettingRemarks(&forecast, options.DryRuns)
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
@@ -188,10 +191,10 @@ func (s *Simulator) runWithTimeout(ctx context.Context, began time.Time, limit t
 // Text formats the forecast for people.
 func (f Forecast) Text() string {
 	if f.Classes != nil {
-		return f.lossesText() + f.Classes.Text() + chartsText(f.Charts) + f.notesText()
+		return f.lossesText() + f.Classes.Text() + f.settingsText() + chartsText(f.Charts) + f.notesText()
 	}
 	var out strings.Builder
-	out.WriteString(f.lossesText() + changesText(f.Changes) + mistakesText(f.Mistakes))
+	out.WriteString(f.lossesText() + changesText(f.Changes) + mistakesText(f.Mistakes) + f.settingsText())
 	out.WriteString("\nThen:\n")
 	if len(f.Charts) > 0 && len(f.Report.Actions) == 0 { // three lines for each unchanged cluster would hide the releases
 		f.Report.Summaries = slices.DeleteFunc(slices.Clone(f.Report.Summaries), func(s Summary) bool { return s.Settled })

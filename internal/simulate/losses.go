@@ -4,20 +4,17 @@ package simulate
 
 import (
 	"context"
-	"maps"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // addSettings adds the effects of the applied objects that no simulated controller shows.
@@ -61,20 +58,4 @@ func (f Forecast) lossesText() string {
 		return ""
 	}
 	return "Losses:\n  " + strings.Join(f.Losses, "\n  ") + "\n\n"
-}
-
-// typedSettingLosses includes the Clusters of later waves, which the forecast may not reach.
-func (s *Simulator) typedSettingLosses(ctx context.Context, options ForecastOptions) (lost []string) {
-	var all []configv1.ClusterSettings
-	for _, object := range s.Store.All(settings.Kind.GroupKind()) {
-		if typed := (configv1.ClusterSettings{}); fromUnstructured(object, &typed) {
-			all = append(all, typed)
-		}
-	}
-	for _, cluster := range s.clusterObjects() {
-		if wanted, err := settings.Resolve(all, cluster); err == nil && !maps.Equal(wanted, settings.Recorded(cluster)) {
-			lost = append(lost, SettingLosses(ctx, func() engine.Workloads { return options.Source.Workloads }, cluster, wanted.On(cluster))...)
-		}
-	}
-	return lost
 }

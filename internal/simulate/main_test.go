@@ -9,7 +9,8 @@ import (
 )
 
 // shortTests are those of make test. Nearly all tests here are scenarios that take seconds, so the exceptions are listed.
-const shortTests = "^(TestGuard|TestForecastNewCluster|TestForecastMatchesOutcome|TestUpgradeInPlace|TestWaves|TestSettingsPrecedeTheFirstMachine)$"
+const shortTests = "^(TestGuard|TestForecastNewCluster|TestForecastMatchesOutcome|TestUpgradeInPlace|TestWaves|" +
+	"TestSettingsPrecedeTheFirstMachine|TestARevertTakesASettingBack|TestHistoriesDoNotMatter)$"
 
 func TestMain(m *testing.M) {
 	flag.Parse()

@@ -71,7 +71,7 @@ func (s *Simulator) Run(ctx context.Context) error {
 		}
 		next := s.nextDue()
 		if next.IsZero() || next.Sub(s.now) > maxIdle || idle >= maxIdle {
-			if idle = 0; s.skipToOpening() {
+			if idle = 0; s.skipToProof() || s.skipToOpening() {
 				continue
 			}
 			return nil

@@ -84,8 +84,8 @@ type Simulator struct {
 	moveWarnings []string
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
-	// chartsHidden is true if the user may not list the objects of charts.
-	chartsHidden bool
+	// chartsHidden and settingsHidden are true if the user may not list these kinds.
+	chartsHidden, settingsHidden bool
 	// idle is true if the last round of Run changed nothing.
 	idle bool
 	// reconcileCount counts the reconciles of all controllers.

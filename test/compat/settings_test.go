@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +18,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
@@ -36,11 +38,19 @@ var configuredSettings = map[string]meaning{
 
 // settingsMeaning reads the settings of an object with the functions that the controllers use.
 func settingsMeaning(object *unstructured.Unstructured) meaning {
-	values := map[string]any{}
+	values, all, read := map[string]any{}, effective.Of(object), map[string]effective.Setting[string]{}
+	for _, key := range keys.Annotations {
+		read[key.Name] = all.Texts()[key.Field]
+	}
+	for name, on := range map[string]effective.Setting[bool]{"slipway.dev/own-network": all.OwnNetwork, "slipway.dev/create-one-by-one": all.CreateOneByOne} {
+		if read[name] = (effective.Setting[string]{Err: on.Err}); on.IsSet() {
+			read[name] = effective.Setting[string]{Value: strconv.FormatBool(on.Value), Err: on.Err}
+		}
+	}
 	for _, key := range keys.Annotations {
 		if key.Field != "" && key.IsOn(object.GetKind()) {
-			value, _, err := keys.Read(object, key.Name)
-			values[key.Name], values[key.Name+".error"] = value, err
+			setting := read[key.Name]
+			values[key.Name], values[key.Name+".error"] = setting.Value, setting.Err
 		}
 	}
 	if object.GetKind() == clusterv1.ClusterKind {

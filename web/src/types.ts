@@ -152,6 +152,7 @@ export interface FieldChange {
 export interface Forecast {
   losses?: string[];
   changes: Change[] | null;
+  settings?: string[];
   actions: Action[] | null;
   ways?: Way[];
   reached: Reached[] | null;

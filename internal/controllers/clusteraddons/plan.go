@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 )
@@ -143,7 +144,7 @@ func planAddon(s Snapshot, name string) step {
 		return waitIn(addons.Lacking, fmt.Sprintf("annotation %s: %s", addons.AddressesAnnotation, err), 0)
 	}
 	// The commands check the annotation. A Service with the address of a Node would take its traffic.
-	if node := nodeWithin(s.Nodes, ranges); node != "" && s.Cluster.Annotations[addons.AddressesAnnotation] == "" {
+	if node := nodeWithin(s.Nodes, ranges); node != "" && !effective.Of(s.Cluster).Addresses.Annotated {
 		return waitIn(addons.Lacking, "loadBalancer.addresses has the address of Node "+node+"; leave it out", waitRecheck)
 	}
 	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))

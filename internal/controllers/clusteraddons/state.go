@@ -15,7 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -98,7 +98,7 @@ func oldestVersion(nodes []corev1.Node) (oldest string) {
 
 // announcers returns the host names of the Nodes in the subnet of the addresses; nil means all.
 func announcers(s Snapshot) (names []string) {
-	subnet, _ := netip.ParsePrefix(keys.Value(s.Cluster, addons.SubnetAnnotation)) // the zero value contains no address
+	subnet, _ := netip.ParsePrefix(effective.Of(s.Cluster).Subnet.Value) // the zero value contains no address
 	for _, node := range s.Nodes {
 		if slices.ContainsFunc(node.Status.Addresses, func(a corev1.NodeAddress) bool {
 			address, err := netip.ParseAddr(a.Address)

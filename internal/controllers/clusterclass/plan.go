@@ -3,6 +3,7 @@
 package clusterclass
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -47,7 +48,7 @@ func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
 	if len(s.Revisions) > 0 {
 		decided = decided.RecheckAt(s.Now.Add(revisionRecheck))
 	}
-	decided.Recheck = plan.Earliest(decided.Recheck, s.Variables.RecheckAt)
+	decided.Recheck = plan.Earliest(decided.Recheck, s.Variables.RecheckAt, progress.Proven)
 	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
 	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
 	if result.Warning = progress.Warning; mistakes != "" {
@@ -86,6 +87,9 @@ func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
 	if progress.Lost != "" {
 		return plan.Block(waves.StoppedReason, progress.Lost)
 	}
+	if progress.Left > 0 && progress.Proving != "" {
+		return plan.Wait(waves.ProvingReason, changeMessage(s, progress))
+	}
 	if progress.Left > 0 {
 		return plan.Wait(clusterv1.RollingOutReason, changeMessage(s, progress))
 	}
@@ -106,8 +110,8 @@ func changeMessage(s Snapshot, p progress) string {
 	if more := len(p.Holding) - most; more > 0 {
 		text += fmt.Sprintf("; and %d more", more)
 	}
-	if p.Lost != "" {
-		return text + "; " + p.Lost
+	if held := cmp.Or(p.Lost, p.Proving); held != "" {
+		return text + "; " + held
 	}
 	if p.Continue != "" && slices.ContainsFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused && !cluster.Moving }) {
 		return text + "; resume the paused Cluster, correct the change, or continue without it: " + p.Continue

@@ -39,12 +39,17 @@ func newProgress(s Snapshot) (p progress) {
 	if p.revision, p.err = (topology.Revision{Class: s.Class, Templates: s.Templates}).Name(); p.err != nil {
 		return p
 	}
-	rollout := waves.Rollout[Cluster]{Kind: kind, Owner: s.Class, Changes: []string{p.revision}, Limits: waves.LimitsOf(s.Class, len(s.Clusters))}
+	rollout := waves.Rollout[Cluster]{
+		Kind: kind, Owner: s.Class, Changes: []string{p.revision}, Limits: waves.LimitsOf(s.Class, len(s.Clusters)), Now: s.Now,
+	}
 	created, recorded := s.Revisions[p.revision].Created, knownRevisions(s)
 	var fresh []Cluster
 	p.changed = len(s.Clusters)
 	for _, cluster := range s.Clusters {
 		m := waves.Member[Cluster]{Value: cluster, Name: cluster.key(), Labels: cluster.Labels, Change: p.revision, Unhealthy: !isAvailable(cluster)}
+		if cluster.Available != nil {
+			m.HealthySince = cluster.Available.LastTransitionTime.Time
+		}
 		assigned, done := cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation]
 		switch {
 		case cluster.DeletionTimestamp != nil:

@@ -20,33 +20,40 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
-// Controller returns the controller of the waves. In a forecast, no controller reports on add-ons and registries.
+// Controller returns the controller of the waves.
 func Controller(forecast bool) engine.Controller[Snapshot, configv1.ClusterSettingsStatus] {
 	return engine.Controller[Snapshot, configv1.ClusterSettingsStatus]{
 		Name: "clustersettings", Kind: settings.Kind,
 		Inputs: []engine.Input{
 			engine.For(&configv1.ClusterSettings{}),
 			gates.SettingsInput(settingsOf),
+			engine.Watches(&configv1.ClusterSettings{}, successorsOf).WhenChanged(uidOf),
 			engine.Watches(&clusterv1.Cluster{}, settingsOf).WhenChanged(func(object client.Object) string {
-				return fmt.Sprint(clusterFields(object), trouble(object.(*clusterv1.Cluster), forecast))
+				return fmt.Sprint(clusterFields(object), unhealthy(object.(*clusterv1.Cluster), forecast))
 			}),
-			engine.Watches(&clusterv1.Machine{}, settingsOfMachine).WhenChanged(func(machine client.Object) string {
+			engine.Watches(&controlplanev1.KubeadmControlPlane{}, settingsOfPart).WhenChanged(func(object client.Object) string {
+				return ownerFields(object) + defaultsAnswer(object.(*controlplanev1.KubeadmControlPlane).Status.Conditions)
+			}),
+			engine.Watches(&clusterv1.MachineDeployment{}, settingsOfPart).WhenChanged(ownerFields),
+			engine.Watches(&hostsv1.HostCluster{}, settingsOfPart).WhenChanged(ownerFields).Optional(),
+			engine.Watches(&hostsv1.Host{}, settingsOfPart).WhenChanged(hostFields).Optional(),
+			engine.Watches(&clusterv1.Machine{}, settingsOfPart).WhenChanged(func(machine client.Object) string {
 				return machine.GetAnnotations()[delivery.ReceiptAnnotation]
 			}),
 			engine.ReadsUncached(&corev1.Secret{}),
 		},
-		Outputs: []engine.Output{engine.Writes(settings.Kind, "patch", "patch status"), engine.Writes(clusterKind, "patch")},
+		Outputs: []engine.Output{engine.Writes(settings.Kind, "patch", "patch status", "delete"), engine.Writes(clusterKind, "patch")},
 		Observe: func(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 			return observe(ctx, reader, key, forecast)
 		},
@@ -69,12 +76,9 @@ func Controller(forecast bool) engine.Controller[Snapshot, configv1.ClusterSetti
 
 // ClusterController returns the controller for single Clusters. One without settings causes no request.
 func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
-	ownerFields := func(owner client.Object) string {
-		return fmt.Sprint(owner.GetLabels(), owner.GetAnnotations(), len(owner.GetOwnerReferences()))
-	}
 	outputs := []engine.Output{
 		engine.Writes(clusterKind, "patch", "patch status"), engine.Writes(controlPlaneKind, "patch"), engine.Writes(deploymentKind, "patch"),
-		engine.Writes(setKind, "create"),
+		engine.Writes(setKind, "create"), engine.Writes(settings.Kind, "create"),
 	}
 	for _, kind := range classKinds() {
 		outputs = append(outputs, engine.Writes(kind, "create"))
@@ -88,6 +92,8 @@ func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
 			}),
 			engine.Watches(&controlplanev1.KubeadmControlPlane{}, clusterOf).WhenChanged(ownerFields),
 			engine.Watches(&clusterv1.MachineDeployment{}, clusterOf).WhenChanged(ownerFields),
+			engine.Watches(&hostsv1.HostCluster{}, clusterOf).WhenChanged(ownerFields).Optional(),
+			engine.Watches(&hostsv1.Host{}, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }).Optional(),
 			engine.Watches(&clusterv1.ClusterClass{}, usersOf).WhenChanged(uidOf),
 			engine.Watches(&addonsv1.ClusterResourceSet{}, usersOf).WhenChanged(uidOf),
 			extensions.Input(),
@@ -116,6 +122,15 @@ var classKinds = sync.OnceValue(func() (kinds []schema.GroupVersionKind) {
 
 func uidOf(object client.Object) string { return string(object.GetUID()) }
 
+func ownerFields(owner client.Object) string {
+	return fmt.Sprint(owner.GetLabels(), owner.GetAnnotations(), len(owner.GetOwnerReferences()))
+}
+
+func hostFields(object client.Object) string {
+	host := object.(*hostsv1.Host)
+	return fmt.Sprint(host.Generation, host.Status.State, host.Status.InternalPortsClosed)
+}
+
 func clusterFields(object client.Object) string {
 	cluster := object.(*clusterv1.Cluster)
 	return fmt.Sprint(cluster.Generation, cluster.Labels, cluster.Annotations, settings.IsNew(cluster), isRefused(cluster))
@@ -123,27 +138,38 @@ func clusterFields(object client.Object) string {
 
 func settingsOf(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
 	return engine.KeysWhere(ctx, reader, &configv1.ClusterSettingsList{}, func(object *configv1.ClusterSettings) bool {
-		return settings.Selects(object, cluster.(*clusterv1.Cluster))
+		return settings.Concerns(object, cluster.(*clusterv1.Cluster))
 	}, client.InNamespace(cluster.GetNamespace()))
 }
 
-func settingsOfMachine(ctx context.Context, reader engine.Reader, machine client.Object) []engine.Key {
-	cluster, key := &clusterv1.Cluster{}, engine.Key{Namespace: machine.GetNamespace(), Name: machines.SpecClusterName(machine)}
-	if reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil || delivery.Settings(cluster) == "" {
-		return nil
-	}
-	return settingsOf(ctx, reader, cluster)
+func successorsOf(ctx context.Context, reader engine.Reader, removed client.Object) []engine.Key {
+	return engine.KeysWhere(ctx, reader, &configv1.ClusterSettingsList{}, func(object *configv1.ClusterSettings) bool {
+		return settings.Removed(object) == removed.GetName()
+	}, client.InNamespace(removed.GetNamespace()))
 }
 
-func clusterOf(_ context.Context, _ engine.Reader, part client.Object) []engine.Key {
-	if name := cmp.Or(machines.SpecClusterName(part), part.GetLabels()[clusterv1.ClusterNameLabel]); name != "" {
-		return []engine.Key{{Namespace: part.GetNamespace(), Name: name}}
+func settingsOfPart(ctx context.Context, reader engine.Reader, part client.Object) []engine.Key {
+	for _, key := range clusterOf(ctx, reader, part) {
+		if cluster := (&clusterv1.Cluster{}); reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) == nil && !settings.IsNew(cluster) {
+			return settingsOf(ctx, reader, cluster)
+		}
 	}
 	return nil
 }
 
+func clusterOf(_ context.Context, _ engine.Reader, part client.Object) []engine.Key {
+	name := cmp.Or(machines.SpecClusterName(part), part.GetLabels()[clusterv1.ClusterNameLabel])
+	if host, isHost := part.(*hostsv1.Host); isHost && host.Spec.Claim != nil {
+		name = host.Spec.Claim.Cluster
+	}
+	if name == "" {
+		return nil
+	}
+	return []engine.Key{{Namespace: part.GetNamespace(), Name: name}}
+}
+
 func usersOf(ctx context.Context, reader engine.Reader, shared client.Object) []engine.Key {
 	return engine.KeysWhere(ctx, reader, &clusterv1.ClusterList{}, func(cluster *clusterv1.Cluster) bool {
-		return builtin.ClassOf(cluster) != "" || cluster.Annotations[keys.AppliedAnnotation] != ""
+		return builtin.ClassOf(cluster) != "" || settings.HasRecord(cluster)
 	}, client.InNamespace(shared.GetNamespace()))
 }

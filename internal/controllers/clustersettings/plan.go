@@ -3,18 +3,15 @@
 package clustersettings
 
 import (
-	"cmp"
-	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -25,86 +22,100 @@ import (
 // maxWave limits the Clusters that one plan changes, as for classes.
 const maxWave = 50
 
+const appliedReason = "Applied"
+
 // Plan decides which Clusters get the settings now.
 func Plan(s Snapshot) plan.Plan[configv1.ClusterSettingsStatus] {
 	p := newProgress(s)
 	decided := p.decide(s)
-	applied := conditions.False(configv1.SettingsAppliedCondition, decided.Outcome.Reason, decided.Outcome.Message)
-	if applied.Reason == configv1.NoClustersReason { // people wait for the condition before they remove annotations
-		applied.Message = "no Cluster of this namespace matches clusterName, className and clusterSelector"
-	} else if decided.Outcome.Kind == plan.Converged {
-		applied = conditions.True(applied.Type, applied.Reason, plan.JoinFirst(p.overridden, 3, "; "))
-	} else if s.LastFailure != nil {
-		applied.Message += ": " + s.LastFailure.Message
-	}
-	planned := plan.New(decided, configv1.ClusterSettingsStatus{
-		Conditions:         conditions.Update(s.Settings.Status.Conditions, s.Settings.Generation, s.Now, applied),
-		ObservedGeneration: s.Settings.Generation, Clusters: new(int32(len(s.Clusters))),
-	})
-	planned.Warning = p.Warning
+	planned := plan.New(decided, status(s, p, decided.Outcome))
+	planned.Warning = p.warning()
 	return planned
 }
 
-// change has the write that a Cluster lacks.
-type change struct {
-	cluster string
-	write   []plan.Action
-}
-
 type progress struct {
-	waves.Step[change]
+	waves.Step[member]
+	members []member
 	// harmless writes change no value that is in effect, so they need no wave.
-	harmless                    []plan.Action
-	refused, overridden, paused []string
+	harmless        []plan.Action
+	refused, paused []string
+	// removalStarts is zero unless a removal waits for the rest of its commit.
+	removalStarts time.Time
 }
 
 func newProgress(s Snapshot) (p progress) {
-	own, limits := settings.Of(s.Settings), s.Settings.Spec.Rollout
-	rollout := waves.Rollout[change]{
-		Kind: settings.Kind, Owner: s.Settings, Changes: []string{fmt.Sprintf("%.4x", sha256.Sum256([]byte(own.Encode())))},
-		Limits: waves.ParseLimits(cmp.Or(limits.MaxChangingClusters, new(intstr.FromInt32(1))).String(), limits.ChangeFirst, len(s.Clusters)),
+	limits := settings.LimitsOf(s.Settings.Spec.Rollout, len(s.Clusters))
+	if limits.Err != nil {
+		return progress{refused: []string{"spec.rollout: " + limits.Err.Error()}}
 	}
-	if rollout.Limits.Most = maxWave; rollout.Limits.Err != nil {
-		return progress{refused: []string{"spec.rollout: " + rollout.Limits.Err.Error()}}
-	}
-	for i := range s.Clusters {
-		cluster := &s.Clusters[i]
-		m := waves.Member[change]{Name: cluster.Name, Labels: cluster.Labels, Change: rollout.Changes[0], Unhealthy: s.Troubles[cluster.Name] != ""}
-		wanted, err := settings.Resolve(s.All, cluster)
-		next := settings.Recorded(cluster).With(wanted.Only(own.Fields()...))
-		m.Value = change{cluster.Name, next.Write(clusterKind, cluster)}
-		paused, _ := lifecycle.Paused(cluster, cluster)
-		switch lacks, takesEffect := len(m.Value.write) > 0, p.compare(cluster, next, own); {
-		case err != nil:
-			m.Stage, p.refused = waves.Unknown, append(p.refused, fmt.Sprintf("Cluster %s: %s", cluster.Name, err))
-		case lacks && (paused || settings.IsNew(cluster)):
-			m.Stage, p.paused = waves.Later, append(p.paused, cluster.Name)
-		case settings.IsNew(cluster): // it may wait for Hosts, which proves nothing about the change
-			m.Stage = waves.Later
-		case lacks && !takesEffect:
-			p.harmless = append(p.harmless, m.Value.write...)
-		case lacks && m.Unhealthy && waves.Recorded(s.Settings, cluster.Name):
-			m.Stage = waves.Broken
-		case lacks:
-			m.Stage = waves.Waiting
-		case m.Unhealthy:
-			m.Stage = waves.Changing
+	limits.Most = maxWave
+	st := newState(s)
+	rollout := waves.Rollout[member]{Kind: settings.Kind, Owner: s.Settings, Changes: st.changes(), Limits: limits, Now: s.Now}
+	for _, m := range st.members {
+		next := waves.Member[member]{
+			Value: m, Name: m.Name, Labels: m.Labels, Change: st.changeFor(m), Unhealthy: m.Trouble != "",
+			HealthySince: waves.AvailableSince(m.Status.Conditions),
 		}
-		rollout.Members = append(rollout.Members, m)
+		for _, change := range st.recorded[m.Name] {
+			if st.hasDropped(m, change) {
+				rollout.Dropped = append(rollout.Dropped, m.Name+"@"+change)
+				next.Begun = true // its way back must not wait for the waves that it has stopped
+			}
+		}
+		next.Stage = p.stageOf(s, m, next)
+		if starts := removalStarts(s, m); !starts.IsZero() {
+			next.Delayed, next.Begun, p.removalStarts = true, false, plan.Earliest(p.removalStarts, starts)
+		}
+		rollout.Members = append(rollout.Members, next)
 	}
-	p.Step = rollout.Step()
+	p.members, p.Step = st.members, rollout.Step()
 	return p
 }
 
-// compare reports whether a record changes a value in effect, and notes the annotations that override it.
-func (p *progress) compare(cluster *clusterv1.Cluster, next, own settings.Values) (takesEffect bool) {
-	before, after := settings.Effective(clusterKind.Kind, cluster), settings.Effective(clusterKind.Kind, next.On(cluster))
-	for _, field := range own.Fields() {
-		if takesEffect = takesEffect || before[field].Text != after[field].Text; after[field] != next[field] {
-			p.overridden = append(p.overridden, fmt.Sprintf("the %s of Cluster %s overrides %s", after[field].Source, cluster.Name, field))
-		}
+func (p *progress) stageOf(s Snapshot, m member, as waves.Member[member]) waves.Stage {
+	paused, _ := lifecycle.Paused(m.Cluster.Cluster, m.Cluster.Cluster)
+	isNew, lacks := settings.IsNew(m.Cluster.Cluster), len(m.write) > 0
+	switch {
+	case errors.Is(m.Refusal, errSiteUnknown), len(lostRecord(m.Cluster.Cluster, m.Owners)) > 0:
+		p.paused = append(p.paused, m.Name)
+		return waves.Unknown
+	case m.Refusal != nil && (lacks || settings.Selects(s.Settings, m.Cluster.Cluster)):
+		p.refused = append(p.refused, fmt.Sprintf("Cluster %s: %s", m.Name, m.Refusal))
+		return waves.Unknown
+	case lacks && (paused || isNew):
+		p.paused = append(p.paused, m.Name)
+		return waves.Later
+	case isNew: // it may wait for Hosts, which proves nothing about the change
+		return waves.Later
+	case lacks && len(m.lacks) == 0:
+		p.harmless = append(p.harmless, m.write...)
+	case lacks && (as.Begun || as.Unhealthy && waves.Recorded(s.Settings, m.Name)):
+		return waves.Broken
+	case lacks:
+		return waves.Waiting
 	}
-	return takesEffect
+	if as.Unhealthy && as.Change != "" && (settings.Selects(s.Settings, m.Cluster.Cluster) || waves.Recorded(s.Settings, m.Name)) {
+		return waves.Changing
+	}
+	return waves.Done
+}
+
+// removalStarts is zero if a member's write may be made now. The status has the time at which a deletion or a new label was first seen.
+func removalStarts(s Snapshot, m member) time.Time {
+	if !m.removes {
+		return time.Time{}
+	}
+	seen := s.Now
+	if applied := conditions.Find(s.Settings.Status.Conditions, configv1.SettingsAppliedCondition); applied != nil && applied.Status == metav1.ConditionFalse {
+		seen = applied.LastTransitionTime.Time
+	}
+	starts := slices.MaxFunc([]time.Time{
+		seen.Add(settings.RemovalTime), settings.EditedUntil(s.Settings, s.Now, settings.RemovalTime), settings.EditedUntil(m, s.Now, settings.RemovalTime),
+	}, time.Time.Compare)
+	if !starts.After(s.Now) {
+		return time.Time{}
+	}
+	return starts
 }
 
 func (p progress) decide(s Snapshot) plan.Decision {
@@ -115,36 +126,49 @@ func (p progress) decide(s Snapshot) plan.Decision {
 	switch paused, why := lifecycle.Paused(nil, s.Settings); {
 	case paused:
 		return plan.Wait(clusterv1.PausedReason, why)
+	case settings.IsSuperseded(s.All, s.Settings):
+		return retire(s.Settings, "the deleted settings exist again")
 	case len(p.refused) > 0:
-		return plan.Block(configv1.SettingsRefusedReason, plan.JoinFirst(p.refused, 3, "; "))
+		return plan.Block(configv1.SettingsRefusedReason, plan.JoinFirst(p.refused, 3, "; ")).RecheckAt(s.Now.Add(addressesRecheck))
+	case settings.Removed(s.Settings) != "" && !slices.ContainsFunc(p.members, func(m member) bool { return len(m.write) > 0 }):
+		return retire(s.Settings, "no Cluster has a value of the deleted settings to reset")
 	case len(actions) > 0:
 		return plan.Act("Applying", "the next Clusters get the settings", actions...)
 	case p.Lost != "":
-		return plan.Block(waves.StoppedReason, p.Lost)
-	case len(p.Holding) > 0:
-		name := p.Holding[0].cluster
-		message := fmt.Sprintf("waiting for Cluster %s, because %s; see: slipway why cluster/%[1]s -n %[3]s", name, s.Troubles[name], s.Settings.Namespace)
-		if p.Left > 0 {
-			return plan.Wait("WaitingForWave", message+"; to continue without it: "+p.Continue)
-		}
-		return plan.Wait("ClusterNotHealthy", message)
-	case len(p.paused) > 0:
-		return plan.Wait("WaitingForClusters", "waiting for paused or new Clusters: "+plan.JoinFirst(p.paused, 3, ", "))
-	case len(s.Clusters) == 0:
-		return plan.Converge(configv1.NoClustersReason)
+		return plan.Block(waves.StoppedReason, p.Lost).RecheckAt(p.removalStarts)
 	}
-	return plan.Converge("Applied")
+	return p.explain(s).RecheckAt(plan.Earliest(p.removalStarts, p.Proven))
 }
 
-// trouble is empty if a Cluster is healthy. Annotations have no generation, so only the report shows that a condition answers the settings.
-func trouble(cluster *clusterv1.Cluster, forecast bool) string {
-	if !meta.IsStatusConditionTrue(cluster.Status.Conditions, clusterv1.AvailableCondition) {
-		return "it is not available"
+func retire(object *configv1.ClusterSettings, reason string) plan.Decision {
+	return plan.Act(clusterv1.DeletingReason, reason, plan.Delete{Ref: plan.RefTo(settings.Kind, object), Takes: plan.Nothing, Reason: reason})
+}
+
+// explain returns the decision when there is nothing to write.
+func (p progress) explain(s Snapshot) plan.Decision {
+	holding := slices.DeleteFunc(slices.Clone(p.Holding), func(m member) bool { return slices.Contains(p.paused, m.Name) })
+	ineffective := p.remarks(func(r settings.Remark) bool { return r.State.NeedsAction() })
+	pending := p.remarks(func(r settings.Remark) bool { return r.State == settings.Pending })
+	switch {
+	case len(ineffective) > 0 && p.Left == 0:
+		return plan.Block(configv1.WithoutEffectReason, plan.JoinFirst(ineffective, 3, "; "))
+	case len(holding) > 0:
+		message := fmt.Sprintf("waiting for Cluster %s, because %s; see: slipway why cluster/%[1]s -n %[3]s",
+			holding[0].Name, holding[0].Trouble, s.Settings.Namespace)
+		if p.Left > 0 {
+			return plan.Wait(configv1.WaitingForWaveReason, message+"; to continue without it: "+p.Continue)
+		}
+		return plan.Wait("ClusterNotHealthy", message)
+	case p.Proving != "" && p.Left > 0:
+		return plan.Wait(waves.ProvingReason, p.Proving)
+	case !p.removalStarts.IsZero():
+		return plan.Wait(configv1.RemovalStartsSoonReason, "removed settings return to their defaults in a few seconds: "+plan.JoinFirst(pending, 3, "; "))
+	case len(p.paused) > 0:
+		return plan.Wait("WaitingForClusters", "waiting for paused or new Clusters: "+plan.JoinFirst(p.paused, 3, ", "))
+	case !slices.ContainsFunc(p.members, func(m member) bool { return settings.Selects(s.Settings, m.Cluster.Cluster) }):
+		return plan.Converge(configv1.NoClustersReason)
+	case len(p.remarks(func(r settings.Remark) bool { return r.Contradicted })) > 0:
+		return plan.Converge(configv1.OverriddenReason)
 	}
-	ready, report := conditions.Find(cluster.Status.Conditions, addons.ReadyCondition), addons.ReportOf(cluster)
-	if !forecast && ready != nil && (ready.Status == metav1.ConditionFalse || len(report.In(addons.Queued, addons.Changing, addons.Lacking)) > 0 ||
-		ready.Reason == clusterv1.ReadyReason && ready.Message != report.Summary()) {
-		return "its add-ons are not ready"
-	}
-	return ""
+	return plan.Converge(appliedReason)
 }

@@ -5,13 +5,11 @@ package clustersettings
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
@@ -20,9 +18,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/hosts"
-	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
@@ -38,8 +35,6 @@ var (
 	setKind          = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
 )
 
-var byExtension = settings.Value{Text: string(inplace.IfPossible), Source: settings.Behavior}
-
 // ClusterStatus is the part of a Cluster's status that this controller reports.
 type ClusterStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
@@ -51,17 +46,14 @@ func isRefused(cluster *clusterv1.Cluster) bool {
 
 // PlanCluster gives a Cluster its record, network and class, and passes its settings on.
 func PlanCluster(s ClusterSnapshot) plan.Plan[ClusterStatus] {
-	wanted, refusal := settings.Resolve(s.All, s.Cluster)
+	refusal := s.Refusal
 	var actions []plan.Action
-	if refusal == nil && settings.IsNew(s.Cluster) {
-		actions = wanted.Write(clusterKind, s.Cluster)
-	}
-	for _, next := range []func() []plan.Action{s.restoreRecord, s.setRanges, s.selectNetwork, s.createClass, s.passOn} {
+	for _, next := range []func() []plan.Action{s.writeRecord, s.setRanges, s.selectNetwork, s.createClass, s.passOn, s.createSuccessors} {
 		if len(actions) == 0 {
 			actions = next()
 		}
 	}
-	decided := plan.Converge("Applied")
+	decided := plan.Converge(appliedReason)
 	switch paused, why := lifecycle.Paused(s.Cluster, s.Cluster); {
 	case paused:
 		decided = plan.Wait(clusterv1.PausedReason, why)
@@ -69,27 +61,43 @@ func PlanCluster(s ClusterSnapshot) plan.Plan[ClusterStatus] {
 		if decided = plan.Act("Applying", "", actions...); s.LastFailure != nil && s.LastFailure.Count > 5 {
 			refusal = cmp.Or(refusal, errors.New(s.LastFailure.Message))
 		}
+	case errors.Is(refusal, errSiteUnknown):
+		decided = plan.Wait("WaitingForInfrastructure", refusal.Error())
 	case refusal != nil:
-		decided = plan.Block(configv1.SettingsRefusedReason, refusal.Error())
-	case wanted[settings.Behavior].Text == settings.LikeClusterAPI:
+		decided = plan.Block(configv1.SettingsRefusedReason, refusal.Error()).RecheckAt(s.Now.Add(addressesRecheck))
+	case s.Wanted[effective.Behavior].Text == effective.LikeClusterAPI:
 		decided = decided.RecheckAt(s.Now.Add(time.Minute)) // a new extension causes no event
 	}
 	var status ClusterStatus
-	if refusal != nil {
+	if refusal != nil && !errors.Is(refusal, errSiteUnknown) {
 		status.Conditions = conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now,
 			conditions.False(configv1.SettingsAppliedCondition, configv1.SettingsRefusedReason, refusal.Error()))
 	}
 	return plan.New(decided, status)
 }
 
-// restoreRecord follows kubectl replace, which drops the annotation and would so switch the add-ons off.
-func (s ClusterSnapshot) restoreRecord() []plan.Action {
-	if s.ControlPlane == nil {
+// writeRecord gives a new Cluster all its settings, and a running one the values that need no waves.
+func (s ClusterSnapshot) writeRecord() []plan.Action {
+	switch lost := lostRecord(s.Cluster, s.Owners); {
+	case len(lost) > 0: // its loss would switch the add-ons off
+		return lost.Write(clusterKind, s.Cluster)
+	case s.Refusal != nil:
+		return nil
+	case settings.IsNew(s.Cluster):
+		return s.Wanted.Write(clusterKind, s.Cluster)
+	}
+	return settings.Share(nil, settings.Recorded(s.Cluster), s.Wanted).Write(clusterKind, s.Cluster)
+}
+
+func (s ClusterSnapshot) createSuccessors() (actions []plan.Action) {
+	if s.Refusal != nil {
 		return nil
 	}
-	copied := settings.Recorded(s.ControlPlane)
-	maps.DeleteFunc(copied, func(_ string, value settings.Value) bool { return value == byExtension })
-	return copied.With(settings.Recorded(s.Cluster)).Write(clusterKind, s.Cluster)
+	for _, object := range settings.Successors(s.All, s.Cluster, s.Wanted) {
+		reason := "it resets the values of the deleted ClusterSettings " + settings.Removed(object)
+		actions = append(actions, plan.Create{Object: plan.Intent(settings.Kind, object), Reason: reason})
+	}
+	return actions
 }
 
 func (s ClusterSnapshot) setRanges() []plan.Action {
@@ -112,9 +120,9 @@ func (s ClusterSnapshot) setRanges() []plan.Action {
 // selectNetwork also shares a label that exists, so that it stays when a manifest drops it.
 func (s ClusterSnapshot) selectNetwork() (actions []plan.Action) {
 	const aspect = "network"
-	provider, label := settings.Effective(clusterKind.Kind, s.Cluster)[settings.Provider].Text, s.Cluster.Labels[hosts.NetworkLabel]
+	provider, label := effective.Of(s.Cluster).NetworkProvider.Value, s.Cluster.Labels[hosts.NetworkLabel]
 	intent := plan.IntentFor(clusterKind, s.Cluster)
-	if provider == settings.DefaultNetwork && cmp.Or(label, hosts.DefaultNetwork) == hosts.DefaultNetwork {
+	if provider == effective.DefaultNetwork && cmp.Or(label, hosts.DefaultNetwork) == hosts.DefaultNetwork {
 		intent.SetLabels(map[string]string{hosts.NetworkLabel: hosts.DefaultNetwork})
 		if set := builtin.NetworkSet(s.Cluster.Namespace, network.ConfigMapName); !slices.ContainsFunc(s.Sets, func(other addonsv1.ClusterResourceSet) bool {
 			return other.Name == set.Name || equality.Semantic.DeepEqual(other.Spec.ClusterSelector, set.Spec.ClusterSelector)
@@ -139,23 +147,18 @@ func (s ClusterSnapshot) createClass() (actions []plan.Action) {
 	return actions
 }
 
-// passOn gives the control plane all values, as the copy for restoreRecord.
 func (s ClusterSnapshot) passOn() (actions []plan.Action) {
-	write := func(kind schema.GroupVersionKind, owner metav1.Object, fields ...string) {
-		values := settings.Recorded(owner).With(settings.Recorded(s.Cluster).Only(fields...))
-		behavior, _ := keys.Applied(s.Cluster, settings.Behavior)
-		if _, chosen := values[settings.Strategy]; !chosen && ptr.Deref(s.Updater, false) {
-			values[settings.Strategy] = byExtension
-		} else if values[settings.Strategy] == byExtension && !ptr.Deref(s.Updater, behavior == settings.LikeClusterAPI) {
-			delete(values, settings.Strategy)
+	likeClusterAPI := effective.Of(s.Cluster).Behavior.Value == effective.LikeClusterAPI
+	for _, owner := range s.Owners {
+		values, kind := shareOf(s.Cluster, owner), deploymentKind
+		if owner.IsControlPlane() {
+			kind = controlPlaneKind
+		}
+		hadExtension := settings.Recorded(owner)[effective.Strategy] == byExtension
+		if _, chosen := values[effective.Strategy]; !chosen && ptr.Deref(s.Updater, hadExtension && likeClusterAPI) {
+			values[effective.Strategy] = byExtension
 		}
 		actions = append(actions, values.Write(kind, owner)...)
-	}
-	if s.ControlPlane != nil {
-		write(controlPlaneKind, s.ControlPlane, settings.Recorded(s.Cluster).Fields()...)
-	}
-	for i := range s.Deployments {
-		write(deploymentKind, &s.Deployments[i], settings.Strategy)
 	}
 	return actions
 }

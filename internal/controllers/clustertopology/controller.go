@@ -42,6 +42,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(watchedClusterFields),
 			gates.Input(nil),
+			gates.SettingsInput(func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }),
 			engine.Watches(&clusterv1.ClusterClass{}, clustersOfClass).WhenChanged(watchedClassFields),
 			engine.Watches(&clusterv1.MachineDeployment{}, labeledCluster).WhenChanged(watchedWorkersFields),
 			engine.Watches(&clusterv1.MachinePool{}, labeledCluster).WhenChanged(watchedWorkersFields),

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // Snapshot is the input of Plan.
@@ -32,6 +33,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// Gate is the verdict of the maintenance windows.
 	Gate windows.Gate
+	// CommitEnds is the time until which the settings of the Cluster's last edit may still arrive; zero if that has passed.
+	CommitEnds time.Time
 	// Class is nil if it does not exist. It and its templates can be an earlier revision, which the Cluster still follows.
 	Class *clusterv1.ClusterClass
 	// Revision is the name of that revision; empty if it is not needed.
@@ -94,6 +97,15 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, err
 	}
 	snapshot.Class, snapshot.Gate = class, windows.Of(policies, cluster, snapshot.Now) // an urgent rotation starts no upgrade
+	if ends := settings.EditedUntil(cluster, snapshot.Now, settings.CommitTime); !ends.IsZero() && !settings.IsNew(cluster) {
+		all, err := gates.Settings(ctx, reader, cluster.Namespace)
+		if err != nil {
+			return snapshot, err
+		}
+		if settings.MayFollow(all, cluster) {
+			snapshot.CommitEnds = ends
+		}
+	}
 	o := &observer{ctx: ctx, reader: reader, snapshot: &snapshot}
 	return snapshot, o.observeAll()
 }

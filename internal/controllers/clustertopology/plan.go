@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
@@ -41,6 +42,10 @@ var (
 // Plan creates and updates the objects of a Cluster with a ClusterClass.
 func Plan(s Snapshot) plan.Plan[Status] {
 	decided, found := decide(s)
+	if len(decided.Actions) > 0 && !s.CommitEnds.IsZero() { // GitOps tools apply a Cluster before its settings
+		decided = plan.Wait(configv1.WaitingForSettingsReason, "the change starts in a few seconds, with the settings that belong to it").RecheckAt(s.CommitEnds)
+		found.active = false
+	}
 	shown := status(s, decided, found)
 	// The release waits for a quiet moment: while a Cluster is created, the positions of its managed fields change.
 	if release := releaseVariables(s.Cluster); release != nil && len(decided.Actions) == 0 && found.active {

@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -31,7 +32,8 @@ func status(s Snapshot, decided plan.Decision, found findings) Status {
 		before = []metav1.Condition{*observed}
 	}
 	// An answer is missing for a moment after each start of the process, and a record takes one write.
-	if reason := decided.Outcome.Reason; observed != nil && s.LastFailure == nil && (reason == runtimev1.WaitingForExtensionReason || reason == recordingReason) {
+	isBrief := slices.Contains([]string{runtimev1.WaitingForExtensionReason, recordingReason, configv1.WaitingForSettingsReason}, decided.Outcome.Reason)
+	if observed != nil && s.LastFailure == nil && isBrief {
 		return Status{Conditions: before}
 	}
 	reconciled := reconciledCondition(s, decided, found.Upgrade)
@@ -47,7 +49,8 @@ func reconciledCondition(s Snapshot, decided plan.Decision, upgrade topology.Upg
 	switch {
 	case s.Cluster.DeletionTimestamp != nil:
 		return conditions.False(conditionType, clusterv1.DeletingReason, "")
-	case outcome.Reason == clusterv1.PausedReason, outcome.Reason == waitingForDeletionReason, outcome.Kind == plan.Blocked, windows.IsHold(outcome.Reason):
+	case outcome.Reason == clusterv1.PausedReason, outcome.Reason == waitingForDeletionReason, outcome.Kind == plan.Blocked, windows.IsHold(outcome.Reason),
+		outcome.Reason == configv1.WaitingForSettingsReason:
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	case s.LastFailure != nil:
 		return conditions.False(conditionType, clusterv1.ReconcileFailedReason, s.LastFailure.Action+": "+s.LastFailure.Message)

@@ -36,7 +36,7 @@ func Plan(s Snapshot) plan.Plan[helmv1.HelmChartProxyStatus] {
 		return planned
 	}
 	if decided.Outcome.Kind != plan.Converged {
-		planned.Recheck = s.Now.Add(unsettledRecheck)
+		planned.Recheck = plan.Earliest(planned.Recheck, s.Now.Add(unsettledRecheck))
 	} else if s.ContentDigest != "" {
 		planned.Recheck = s.Now.Add(contentRecheck)
 	}

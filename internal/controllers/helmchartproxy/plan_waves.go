@@ -29,12 +29,13 @@ func newProgress(s Snapshot, limits waves.Limits) (p progress) {
 	resolved, _ := charts.ResolvedOf(s.Chart)
 	spec := s.Chart.Spec
 	change := charts.Hash(spec.RepoURL, spec.ChartName, resolved.Version, spec.ValuesTemplate, s.ContentDigest, spec.ReleaseNamespace, spec.ReleaseName)[:8]
-	rollout := waves.Rollout[Target]{Kind: charts.ChartKind, Owner: s.Chart, Changes: []string{change}, Limits: limits}
+	rollout := waves.Rollout[Target]{Kind: charts.ChartKind, Owner: s.Chart, Changes: []string{change}, Limits: limits, Now: s.Now}
 	for _, t := range s.Targets {
 		if t.Selected {
 			// A user may have deleted the object of a failed release to try again. That attempt must not take installed releases along.
 			rollout.Members = append(rollout.Members, waves.Member[Target]{
 				Value: t, Name: t.name(), Labels: t.Cluster.Labels, Stage: p.add(s, t), Change: change, Unhealthy: !t.healthy(), Begun: t.Release == nil,
+				HealthySince: waves.AvailableSince(t.Cluster.Status.Conditions),
 			})
 		}
 	}
@@ -124,6 +125,8 @@ func (p progress) explain() plan.Decision {
 			fmt.Sprintf("correct valuesTemplate, which fails for Cluster %s: %s", names(p.invalid), p.invalid[0].Problem))
 	case len(p.unknown) > 0:
 		return plan.Wait(updating, "waiting for the current state of Cluster "+names(p.unknown))
+	case left > 0 && p.Proving != "":
+		return plan.Wait(waves.ProvingReason, waiting+": "+p.Proving).RecheckAt(p.Proven)
 	case left > 0:
 		return plan.Wait(updating, fmt.Sprintf("%s for the release on %s", waiting, names(p.Holding)))
 	case len(p.later) > 0:

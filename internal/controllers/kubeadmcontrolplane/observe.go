@@ -25,12 +25,11 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
@@ -174,7 +173,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, observeExpiries(ctx, reader, &s)
 	}
 	var err error
-	if s.Gate, err = gates.Read(ctx, reader, s.Cluster); err != nil {
+	if s.Gate, err = gates.ForRollout(ctx, reader, s.Cluster, controlPlane); err != nil {
 		return s, err
 	}
 	if createsCertificates(s) {
@@ -287,7 +286,7 @@ func observeObjects(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 		switch {
 		case err == nil:
 			objects.Infrastructure = newInfrastructureFacts(infrastructure)
-			if keys.Value(s.ControlPlane, inplace.StrategyAnnotation) != "" || repair.OnHost(machine) || volumes.Held(machine) {
+			if effective.Of(s.ControlPlane).UpdateStrategy.Value != "" || repair.OnHost(machine) || volumes.Held(machine) {
 				objects.Infrastructure.Object = infrastructure
 			}
 			objects.Infrastructure.BootstrapBegun = !recordedInitialized(*s) && bootstrapMayHaveBegun(infrastructure)

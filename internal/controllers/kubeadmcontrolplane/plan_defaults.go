@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -73,7 +74,11 @@ func defaultsConditions(s *state) []metav1.Condition {
 	case secret.Defaults != hardening.Off:
 		return []metav1.Condition{conditions.True(condition, string(secret.Defaults), "")}
 	case hardening.Requested(s.ControlPlane) && !takesDefaults(s.Snapshot):
-		return []metav1.Condition{conditions.True(clusterv1.FieldsIgnoredCondition, "ClusterHasData", "the annotation "+hardening.Annotation+
+		request := "the annotation " + hardening.Annotation
+		if setting := effective.Of(s.ControlPlane).SafeDefaults; setting.IsSet() && !setting.Annotated {
+			request = effective.SafeDefaults + " of " + setting.Source
+		}
+		return []metav1.Condition{conditions.True(clusterv1.FieldsIgnoredCondition, hardening.TooLateReason, request+
 			" has no effect, because the first Machine was created without a key for Secrets; follow docs/concepts/safe-defaults.md, or set it to false")}
 	}
 	return nil

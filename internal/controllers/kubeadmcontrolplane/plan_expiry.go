@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
@@ -106,7 +106,7 @@ func machinesToInspect(s Snapshot) []*clusterv1.Machine {
 // so nobody sees to a spare Host, or consents to the loss of volumes. Commands after kubeadm may have edited the manifests,
 // which an update would write again.
 func renewsInPlace(s *state, machine *machineState) bool {
-	return (repair.OnHost(machine.Machine) || volumes.Held(machine.Machine)) && keys.Value(s.ControlPlane, inplace.StrategyAnnotation) == "" &&
+	return (repair.OnHost(machine.Machine) || volumes.Held(machine.Machine)) && effective.Of(s.ControlPlane).UpdateStrategy.Value == "" &&
 		len(s.ControlPlane.Spec.KubeadmConfigSpec.PostKubeadmCommands) == 0
 }
 

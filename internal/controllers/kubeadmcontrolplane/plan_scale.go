@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -176,7 +176,7 @@ func scaleUp(s *state) *plan.Decision {
 	case s.unreachable != "" && !s.remediating:
 		return waitFor(s, "no Machine is created while %s", s.unreachable)
 	}
-	if keys.Switch(s.ControlPlane, CreateOneByOneAnnotation, true) {
+	if effective.Of(s.ControlPlane).CreateOneByOne.Or(true) {
 		// A remediation ends with the creation of the successor, and the next one may be needed for these Machines.
 		if ahead := machinesYetToJoin(s); len(ahead) > 0 && remediationInProgress(s.ControlPlane) == nil {
 			return waitFor(s, "the next Machine is created when %s has joined, because of the annotation %s", joinNames(ahead), CreateOneByOneAnnotation)

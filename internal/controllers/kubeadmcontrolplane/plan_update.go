@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 	"github.com/slipway-project/slipway/internal/model/safety/quorum"
@@ -71,7 +71,7 @@ func forgetFailure(s *state) *plan.Decision {
 
 // resetClusterVersion follows an upgrade that was undone before any Machine got it. Workers that join or are updated read that version.
 func resetClusterVersion(s *state) *plan.Decision {
-	if keys.Value(s.ControlPlane, inplace.StrategyAnnotation) == "" || !s.Addons.Observed {
+	if effective.Of(s.ControlPlane).UpdateStrategy.Value == "" || !s.Addons.Observed {
 		return nil
 	}
 	if uploaded, problem := uploadedConfiguration(s.Snapshot); problem != nil || uploaded.KubernetesVersion() == s.ControlPlane.Spec.Version {

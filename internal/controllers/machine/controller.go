@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
@@ -170,7 +170,7 @@ func watchedClusterFields(object client.Object) string {
 	}
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
 		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster),
-		addons.Selected(cluster, addons.Storage), keys.Value(cluster, workerless.Annotation))
+		addons.Selected(cluster, addons.Storage), effective.Of(cluster).RunPodsWithoutWorkers)
 }
 
 // machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.

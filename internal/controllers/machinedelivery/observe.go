@@ -12,8 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
-	"github.com/slipway-project/slipway/internal/model/addons/registries"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 type observer struct{ infrastructure []string }
@@ -35,7 +34,7 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		return Snapshot{}, client.IgnoreNotFound(err)
 	}
 	secret := &corev1.Secret{}
-	if name := keys.Value(cluster, registries.Annotation); name != "" {
+	if name := effective.Of(cluster).RegistriesSecret.Value; name != "" {
 		// The option avoids the engine's cache of Secrets, for which a command would wait. The delivery reports a Secret that it cannot read.
 		_ = reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: name}, secret, &client.GetOptions{})
 	}

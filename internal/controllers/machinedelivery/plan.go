@@ -8,10 +8,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
-	"github.com/slipway-project/slipway/internal/model/addons/registries"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -51,7 +50,7 @@ func decide(s Snapshot) plan.Decision {
 		}
 		return plan.Wait("NodeBusy", "an update in place or a restore of etcd uses the node's containerd")
 	}
-	hasRegistries := keys.Value(s.Cluster, registries.Annotation) != ""
+	hasRegistries := effective.Of(s.Cluster).RegistriesSecret.Value != ""
 	wanted.BeforeNode = hasRegistries && s.Machine.Status.NodeRef.Name == ""
 	if present == wanted && !hasRegistries {
 		return plan.Converge("Delivered")

@@ -29,6 +29,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineDeploymentStatus]
 			engine.Watches(&clusterv1.Cluster{}, deploymentsOfCluster).WhenChanged(watchedClusterFields),
 			gates.Input(deploymentsOfCluster),
 			gates.ClusterInput(deploymentsOfCluster),
+			gates.SettingsInput(deploymentsOfCluster),
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),

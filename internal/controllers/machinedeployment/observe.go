@@ -54,7 +54,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	case !apierrors.IsNotFound(err):
 		return snapshot, fmt.Errorf("read Cluster: %w", err)
 	}
-	if snapshot.Gate, err = gates.Read(ctx, reader, snapshot.Cluster); err != nil {
+	if snapshot.Gate, err = gates.ForRollout(ctx, reader, snapshot.Cluster, deployment); err != nil {
 		return snapshot, err
 	}
 	sets := &clusterv1.MachineSetList{}

@@ -5,6 +5,7 @@ package machinedeployment
 import (
 	"slices"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -73,7 +74,7 @@ func delegate(s state) *plan.Decision {
 		switch reported.Reason {
 		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason, maintenancev1.NoWindowReason:
 			return new(plan.Block(reported.Reason, reported.Message))
-		case clusterv1.InPlaceUpdatingReason, maintenancev1.WaitingForWindowReason:
+		case clusterv1.InPlaceUpdatingReason, maintenancev1.WaitingForWindowReason, configv1.WaitingForSettingsReason:
 			return new(plan.Wait(reported.Reason, reported.Message))
 		}
 	}

@@ -31,6 +31,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineSetStatus] {
 			engine.Watches(&clusterv1.Cluster{}, setsOfCluster).WhenChanged(watchedClusterFields),
 			gates.Input(setsOfCluster),
 			gates.ClusterInput(setsOfCluster),
+			gates.SettingsInput(setsOfCluster),
 			engine.Watches(&clusterv1.MachineDeployment{}, setsOfDeployment),
 			engine.WatchesContract("BootstrapConfigTemplate", setsOfTemplate),
 			engine.WatchesContract("InfraMachineTemplate", setsOfTemplate),

@@ -94,7 +94,12 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			return snapshot, fmt.Errorf("read MachineDeployment: %w", err)
 		}
 	}
-	if snapshot.Gate, err = gates.Read(ctx, reader, snapshot.Cluster); err != nil {
+	if snapshot.Deployment == nil {
+		snapshot.Gate, err = gates.Read(ctx, reader, snapshot.Cluster)
+	} else {
+		snapshot.Gate, err = gates.ForRollout(ctx, reader, snapshot.Cluster, snapshot.Deployment)
+	}
+	if err != nil {
 		return snapshot, err
 	}
 	if err := observeMachines(ctx, reader, &snapshot); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
@@ -316,7 +317,7 @@ func withinBudget(s state, routes []route.Route) plan.Decision {
 
 var updateReasons = []string{
 	clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason,
-	maintenancev1.WaitingForWindowReason, maintenancev1.NoWindowReason,
+	maintenancev1.WaitingForWindowReason, maintenancev1.NoWindowReason, configv1.WaitingForSettingsReason,
 }
 
 // updateCondition passes the state of a rollout in place to the MachineDeployment; nil if there is nothing to report.

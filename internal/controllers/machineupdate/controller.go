@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 // Nodes reads the machines of built-in providers.
@@ -110,5 +110,5 @@ func stagedWorkers(ctx context.Context, reader engine.Reader, deployment client.
 }
 
 func strategyField(deployment client.Object) string {
-	return keys.Value(deployment, inplace.StrategyAnnotation)
+	return effective.Of(deployment).UpdateStrategy.Value
 }

@@ -44,7 +44,7 @@ func Plan(s Snapshot) plan.Plan[maintenancev1.MaintenancePolicyStatus] {
 		p = newProgress(s, limits)
 		decided = p.decide(s.Policy.Name)
 	}
-	result := plan.New(decided.RecheckAt(plan.Earliest(p.recheck, gate.Recheck)), newStatus(s, gate, invalid, decided.Outcome, p.pending))
+	result := plan.New(decided.RecheckAt(plan.Earliest(p.recheck, p.Proven, gate.Recheck)), newStatus(s, gate, invalid, decided.Outcome, p.pending))
 	if result.Warning = p.Warning; len(p.obstacles) > 0 {
 		result.Warning = plan.Warning{Reason: p.obstacles[0].Reason, Message: sentence(p.obstacles[0])}
 	}
@@ -59,7 +59,8 @@ func limitsOf(s Snapshot) waves.Limits {
 		}
 	}
 	limits := waves.ParseLimits(cmp.Or(spec.MaxChangingClusters, new(intstr.FromInt32(1))).String(), spec.ChangeFirst, int(s.Selected))
-	if limits.Most = maxWave; limits.Err != nil {
+	limits.Most, limits.MinHealthy = maxWave, time.Duration(spec.MinHealthySeconds)*time.Second
+	if limits.Err != nil {
 		limits.Err = fmt.Errorf("spec.patchVersions: %w", limits.Err)
 	}
 	return limits
@@ -95,6 +96,8 @@ func newProgress(s Snapshot, limits waves.Limits) (p progress) {
 			add(&later, clusterv1.PausedReason, "it is paused")
 		case p.Lost != "":
 			add(&stopping, waves.StoppedReason, p.Lost)
+		case p.Proving != "":
+			add(&stopping, waves.ProvingReason, p.Proving)
 		case c.Obstacle != nil:
 			add(&p.obstacles, c.Obstacle.Reason, c.Obstacle.Message)
 			p.recheck = plan.Earliest(p.recheck, s.Now.Add(obstacleRecheck))
@@ -119,7 +122,7 @@ func (s Snapshot) gateOf(c Cluster) windows.Gate {
 }
 
 func rolloutOf(s Snapshot, limits waves.Limits) waves.Rollout[Cluster] {
-	rollout := waves.Rollout[Cluster]{Kind: windows.PolicyKind, Owner: s.Policy, Limits: limits}
+	rollout := waves.Rollout[Cluster]{Kind: windows.PolicyKind, Owner: s.Policy, Limits: limits, Now: s.Now}
 	if hasPatches(s.Policy) {
 		rollout.Changes = s.Policy.Spec.PatchVersions.Versions
 	}
@@ -127,6 +130,7 @@ func rolloutOf(s Snapshot, limits waves.Limits) waves.Rollout[Cluster] {
 		m := waves.Member[Cluster]{
 			Value: c, Name: c.Name, Labels: c.Labels, Change: c.Target, Begun: c.begun(), Delayed: c.Obstacle != nil || !isSettled(c.Cluster) || s.gateOf(c).Closed,
 		}
+		m.HealthySince = waves.AvailableSince(c.Status.Conditions)
 		recorded := waves.Recorded(s.Policy, c.Name)
 		patched := recorded || c.Annotations[windows.PatchedAnnotation] == c.Target ||
 			c.ControlPlane != nil && c.ControlPlane.GetAnnotations()[windows.PatchedAnnotation] == c.Target

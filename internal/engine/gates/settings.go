@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -14,6 +15,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
@@ -28,12 +30,29 @@ func SettingsInput(ofCluster func(context.Context, engine.Reader, client.Object)
 	}).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }).Optional()
 }
 
-// ClustersOf returns the Clusters that settings select, which belong to the cache.
+// ForRollout is Read for an owner of Machines. Its gate is also closed while another update strategy is on its way, so that one commit can
+// change both the strategy and the machines.
+func ForRollout(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster, owner client.Object) (windows.Gate, error) {
+	gate, err := Read(ctx, reader, cluster)
+	if err != nil || gate.Closed || cluster == nil || settings.IsNew(cluster) {
+		return gate, err
+	}
+	all, err := Settings(ctx, reader, cluster.Namespace)
+	if awaited := settings.AwaitedStrategy(all, cluster, owner); awaited != "" {
+		gate.Closed, gate.AwaitsSettings, gate.Message, gate.Recheck = true, true, awaited, reader.Now().Add(awaitedRecheck)
+	}
+	return gate, err
+}
+
+// awaitedRecheck finds a Cluster that has left the selection of the settings.
+const awaitedRecheck = 15 * time.Second
+
+// ClustersOf returns the Clusters that settings concern, which belong to the cache.
 func ClustersOf(ctx context.Context, reader engine.Reader, object *configv1.ClusterSettings) ([]clusterv1.Cluster, error) {
 	list := &clusterv1.ClusterList{}
 	err := reader.List(ctx, list, client.InNamespace(object.Namespace), client.UnsafeDisableDeepCopy)
 	return slices.DeleteFunc(list.Items, func(cluster clusterv1.Cluster) bool {
-		return cluster.DeletionTimestamp != nil || !settings.Selects(object, &cluster)
+		return cluster.DeletionTimestamp != nil || !settings.Concerns(object, &cluster)
 	}), err
 }
 

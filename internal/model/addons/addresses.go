@@ -11,7 +11,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 const (
@@ -25,11 +25,12 @@ const (
 
 // Addresses returns the addresses for a cluster's Services. The user's take precedence. With a misspelled key, the last ones stay.
 func Addresses(cluster metav1.Object) string {
-	if _, found, err := keys.Read(cluster, AddressesAnnotation); err != nil && !found {
+	addresses := effective.Of(cluster).Addresses
+	if addresses.Err != nil && !addresses.Annotated {
 		_, last, _ := strings.Cut(storedReport(cluster).Request, " ")
 		return last
 	}
-	return cmp.Or(keys.Value(cluster, AddressesAnnotation), cluster.GetAnnotations()[ProvidedAddressesAnnotation])
+	return cmp.Or(addresses.Value, cluster.GetAnnotations()[ProvidedAddressesAnnotation])
 }
 
 // Range includes both of its ends.

@@ -9,7 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 // ReportAnnotation on a Cluster has the state of the add-ons that it selects. The controller restores it from the workload cluster.
@@ -53,7 +53,7 @@ func RequestOf(cluster metav1.Object) string {
 
 // Managed reports whether Slipway has add-ons to install or to remove.
 func Managed(cluster metav1.Object) bool {
-	return cluster.GetAnnotations()[ReportAnnotation] != "" || keys.Value(cluster, SelectionAnnotation) != "" || Selected(cluster, Policies)
+	return cluster.GetAnnotations()[ReportAnnotation] != "" || effective.Of(cluster).Addons.Value != "" || Selected(cluster, Policies)
 }
 
 // ReportOf returns the report of a Cluster. Until the controller has answered its settings, all add-ons are Queued or Changing.

@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 const (
@@ -32,48 +32,47 @@ const (
 
 var (
 	// Optional are the values of SelectionAnnotation.
-	Optional = []string{Storage, LoadBalancer, Metrics}
+	Optional = effective.AddonNames
 	// All is in the order of installation.
 	All = []string{Policies, Storage, LoadBalancer, Metrics}
 )
 
 // Selection returns the add-ons that a Cluster asks for, in the order of All.
 func Selection(cluster metav1.Object) (names []string) {
+	settings := effective.Of(cluster)
 	for _, name := range All {
-		if Selected(cluster, name) {
+		if selects(cluster, &settings, name) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// AnnotationOf returns the setting that selects an add-on.
-func AnnotationOf(name string) string {
-	if name == Policies {
-		return PoliciesAnnotation
-	}
-	return SelectionAnnotation
-}
-
 // Selected reports whether a Cluster asks for an add-on. While that setting is not understood, the last selection continues.
 func Selected(cluster metav1.Object, name string) bool {
-	value, _, err := keys.Read(cluster, AnnotationOf(name))
-	if err != nil {
-		if last, _, _ := strings.Cut(storedReport(cluster).Request, " "); lists(last, name) {
-			return true
-		}
-	}
-	if name == Policies {
-		return keys.Switch(cluster, PoliciesAnnotation, false)
-	}
-	return lists(value, name)
+	settings := effective.Of(cluster)
+	return selects(cluster, &settings, name)
 }
 
-func lists(text, name string) bool {
-	for listed := range strings.SplitSeq(text, ",") {
-		if strings.TrimSpace(listed) == name {
-			return true
-		}
+// Mistake returns the mistake in the setting that selects an add-on.
+func Mistake(cluster metav1.Object, name string) error {
+	settings := effective.Of(cluster)
+	_, err := wish(&settings, name)
+	return err
+}
+
+func wish(settings *effective.Settings, name string) (bool, error) {
+	if name == Policies {
+		return settings.NetworkPolicies.Or(false), settings.NetworkPolicies.Err
 	}
-	return false
+	return settings.Addons.Value.Has(name), settings.Addons.Err
+}
+
+func selects(cluster metav1.Object, settings *effective.Settings, name string) bool {
+	wanted, err := wish(settings, name)
+	if wanted || err == nil {
+		return wanted
+	}
+	last, _, _ := strings.Cut(storedReport(cluster).Request, " ")
+	return effective.Names(last).Has(name)
 }

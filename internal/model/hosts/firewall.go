@@ -13,16 +13,12 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
-// ClosePortsSetting is a field of ClusterSettings.
-const ClosePortsSetting = "network.closeInternalPorts"
-
-// ClosesPorts reports whether a Cluster has that setting.
+// ClosesPorts reports whether only the nodes of a Cluster may reach its internal ports.
 func ClosesPorts(cluster *clusterv1.Cluster) bool {
-	value, _ := keys.Applied(cluster, ClosePortsSetting)
-	return value == "true"
+	return effective.Of(cluster).CloseInternalPorts.Value
 }
 
 // MayOpen reports whether Slipway may write to the firewall of a Host.
@@ -137,6 +133,7 @@ func (f *findings) checkFirewall(facts Facts) {
 			"allow all outgoing traffic")
 	}
 	if facts.System.Firewall != "" && facts.Installed && facts.Joined && facts.Admitted == nil {
-		f.fail(hostsv1.CheckFirewall, facts.System.Firewall+" runs without Slipway's rules for this node", "set "+ClosePortsSetting+" in ClusterSettings to get them")
+		f.fail(hostsv1.CheckFirewall, facts.System.Firewall+" runs without Slipway's rules for this node",
+			"set "+effective.ClosePorts+" in ClusterSettings to get them")
 	}
 }

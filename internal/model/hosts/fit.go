@@ -14,7 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
@@ -51,7 +51,7 @@ func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, 
 	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
 	need.site = infrastructure.Site
 	// The manifest with policies names a series of agents that all have the tunnel. They stay when policies are disabled.
-	need.oneNetwork = need.defaultNetwork && keys.Value(cluster, addons.PoliciesAnnotation) == "" && !keys.Switch(cluster, SubnetsAnnotation, false)
+	need.oneNetwork = need.defaultNetwork && !effective.Of(cluster).NetworkPolicies.IsSet() && !keys.Switch(cluster, SubnetsAnnotation, false)
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
 	if infrastructure.EndpointType == hostsv1.EndpointHost {
 		need.EndpointHost = Endpoint(cluster, infrastructure).Host

@@ -9,7 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 // StrategyAnnotation on a KubeadmControlPlane or MachineDeployment holds its Strategy.
@@ -27,14 +27,14 @@ const (
 
 // StrategyOf returns Only with the error for an unknown value or key: a misspelling must not cost the data on a machine.
 func StrategyOf(owner metav1.Object) (Strategy, error) {
-	value, _, err := keys.Read(owner, StrategyAnnotation)
-	if err != nil {
-		return Only, err
+	setting := effective.Of(owner).UpdateStrategy
+	if setting.Err != nil {
+		return Only, setting.Err
 	}
-	if key := misspelledKey(owner.GetAnnotations()); key != "" && value == "" {
+	if key := misspelledKey(owner.GetAnnotations()); key != "" && setting.Value == "" {
 		return Only, fmt.Errorf("the annotation %q is unknown; did you mean %s?", key, StrategyAnnotation)
 	}
-	return cmp.Or(Strategy(value), Replace), nil
+	return cmp.Or(Strategy(setting.Value), Replace), nil
 }
 
 // misspelledKey finds a key by its value, also if it is too far from ours for the table.

@@ -7,8 +7,7 @@ import (
 	"time"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 // HasJoined reports whether a Machine may hold data. The provider ID survives a lost status.
@@ -18,7 +17,7 @@ func HasJoined(machine *clusterv1.Machine) bool {
 
 // RolloutKey identifies the parts of a MachineDeployment on which the refusal of an update in place depends.
 func RolloutKey(deployment *clusterv1.MachineDeployment, now time.Time) string {
-	parts := []string{TemplateKey(deployment.Spec.Template), keys.Value(deployment, inplace.StrategyAnnotation)}
+	parts := []string{TemplateKey(deployment.Spec.Template), effective.Of(deployment).UpdateStrategy.Value}
 	if after, due := RolloutDue(deployment, now); due {
 		parts = append(parts, after.UTC().Format(time.RFC3339))
 	}

@@ -20,8 +20,7 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -59,14 +58,15 @@ type version struct {
 func versionOf(object metav1.Object) version {
 	_, marked := object.GetAnnotations()[clusterv1.DeleteMachineAnnotation]
 	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
-	strategy := keys.Value(object, inplace.StrategyAnnotation)
+	strategy := effective.Of(object).UpdateStrategy.Value
 	return version{uid: object.GetUID(), generation: object.GetGeneration(), marked: marked, paused: paused, strategy: strategy}
 }
 
 func (b *basis) versionOf(object *unstructured.Unstructured) version {
 	v, annotations := versionOf(object), object.GetAnnotations()
 	if b.ofClasses {
-		v.waves = fmt.Sprintln(annotations[waves.MaxChangingAnnotation], annotations[waves.FirstAnnotation], object.GetLabels())
+		v.waves = fmt.Sprintln(annotations[waves.MaxChangingAnnotation], annotations[waves.FirstAnnotation], annotations[waves.MinHealthyAnnotation],
+			object.GetLabels())
 	} else {
 		v.waves = annotations[topology.RevisionAnnotation]
 	}

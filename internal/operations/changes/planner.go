@@ -122,7 +122,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	for _, result := range proposal.results {
 		namespaces[result.After.GetNamespace()] = true
 	}
-	hazards := proposal.Forecast.Warnings
+	hazards := append(proposal.Forecast.Warnings, p.missingSecrets(ctx, proposal.results)...)
 	if !p.withoutWarnings {
 		hazards = append(hazards, p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))...)
 	}

@@ -3,6 +3,7 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -67,16 +69,15 @@ func (p *Proposal) Apply(ctx context.Context) error {
 	return nil
 }
 
-// inOrder puts new templates first, so that no controller reports them as missing. They need their namespaces.
+// inOrder puts new templates first, so that no controller reports them as missing. They need their namespaces. Settings precede the changes
+// that they govern, and follow the Secrets that they name.
 // Charts are last, so that a new version does not start with the old values of a Secret.
 func (p *Proposal) inOrder() []Write {
 	rank := func(w Write) int {
 		if kind := w.Object.GetKind(); kind == "Namespace" || w.before == nil && isTemplate(kind) {
 			return 0
-		} else if kind == helmv1.HelmChartProxyKind {
-			return 2
 		}
-		return 1
+		return cmp.Or(map[string]int{"Secret": 1, settings.Kind.Kind: 2, helmv1.HelmChartProxyKind: 4}[w.Object.GetKind()], 3)
 	}
 	return slices.SortedStableFunc(slices.Values(p.writes), func(a, b Write) int { return rank(a) - rank(b) })
 }

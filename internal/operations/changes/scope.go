@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -44,6 +45,9 @@ func mayAffectOthers(result simulate.DryRunResult) bool {
 	}
 	if !simulate.Diff(result.Before, object).Any() {
 		return false
+	}
+	if object.GetKind() == settings.Kind.Kind && (clusterOf(object) == "" || result.Before != nil && clusterOf(result.Before) != clusterOf(object)) {
+		return true
 	}
 	if object.GetKind() == clustertree.ClusterResourceSetKind.Kind || object.GetKind() == hostsv1.HostKind {
 		return true

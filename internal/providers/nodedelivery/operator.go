@@ -17,8 +17,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
-	"github.com/slipway-project/slipway/internal/model/addons/registries"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	dockerops "github.com/slipway-project/slipway/internal/providers/docker/operations"
@@ -119,7 +118,7 @@ func (b BeforeBootstrap) deliver(ctx context.Context, ref plan.Ref, infrastructu
 		return err
 	}
 	n, unreached := b.Delivery.inspect(ctx, machine)
-	if keys.Value(cluster, registries.Annotation) != "" || keys.Unclear(cluster, registries.Annotation) {
+	if secret := effective.Of(cluster).RegistriesSecret; secret.Value != "" || secret.Err != nil {
 		// Without its settings, the node might ask a registry that it must not use.
 		if err = withReason(delivery.RegistriesNotSetReason, unreached); err == nil {
 			err = b.Delivery.setRegistries(ctx, cluster, n.Node)

@@ -17,7 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/addons/registries"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -77,7 +77,8 @@ rm -rf "$folder"; sync /etc/containerd "${dropin%/*}"`
 func (o Operator) setRegistries(ctx context.Context, cluster *clusterv1.Cluster, on access.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Minute)
 	defer cancel()
-	name, _, err := keys.Read(cluster, registries.Annotation)
+	setting := effective.Of(cluster).RegistriesSecret
+	name, err := setting.Value, setting.Err
 	if err != nil {
 		return withReason(delivery.RegistriesNotSetReason, err)
 	}

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/registries"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -38,7 +39,7 @@ const (
 // Settings returns a text that changes with the annotations of a Cluster that concern its nodes; empty if it has none.
 func Settings(cluster metav1.Object) string {
 	all := cluster.GetAnnotations()
-	secret := cmp.Or(keys.Value(cluster, registries.Annotation), strings.Join(keys.Misspellings(cluster, registries.Annotation), ","))
+	secret := cmp.Or(effective.Of(cluster).RegistriesSecret.Value, strings.Join(keys.Misspellings(cluster, registries.Annotation), ","))
 	return strings.TrimSpace(all[ImagesAnnotation] + " " + secret + " " + all[registries.ChangedAnnotation])
 }
 

@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -38,10 +38,11 @@ const (
 
 // WishOf returns the Wish of a Cluster.
 func WishOf(cluster *clusterv1.Cluster) Wish {
+	setting := effective.Of(cluster).RunPodsWithoutWorkers
 	switch workers := cluster.Status.Workers; {
-	case keys.Unclear(cluster, Annotation):
+	case setting.Err != nil:
 		return Unchanged
-	case !keys.Switch(cluster, Annotation, false):
+	case !setting.Value:
 		return Refuse
 	case workers == nil || workers.DesiredReplicas == nil || cluster.DeletionTimestamp != nil:
 		return Unchanged
@@ -56,10 +57,10 @@ func WishOf(cluster *clusterv1.Cluster) Wish {
 // WishFor returns the Wish for one control plane. The Pod of a local volume cannot move, so only the value "false" closes its Node.
 func WishFor(cluster *clusterv1.Cluster, machine *clusterv1.Machine) Wish {
 	inUse := slices.ContainsFunc(volumes.RecordOf(machine).Volumes, func(volume volumes.Volume) bool { return !volume.Released })
-	switch _, set, _ := keys.Read(cluster, Annotation); {
-	case !inUse || set && !keys.Switch(cluster, Annotation, true):
+	switch setting := effective.Of(cluster).RunPodsWithoutWorkers; {
+	case !inUse || setting.IsSet() && !setting.Or(true):
 		return WishOf(cluster)
-	case keys.Switch(cluster, Annotation, false):
+	case setting.Or(false):
 		return Accept
 	}
 	return Unchanged

@@ -13,7 +13,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 const (
@@ -21,6 +21,8 @@ const (
 	Annotation = "slipway.dev/safe-defaults"
 	// SafeDefaultsCondition is True on the KubeadmControlPlane of a cluster that has the defaults. Its reason is the Mode.
 	SafeDefaultsCondition = "SafeDefaults"
+	// TooLateReason is the reason of FieldsIgnored on a control plane that asks for the defaults after its first Machine.
+	TooLateReason = "ClusterHasData"
 	// Entry has an EncryptionConfiguration, or NoKey.
 	Entry = "encryption.yaml"
 	// NoKey leaves the encryption to the user.
@@ -67,7 +69,7 @@ func ReportedMode(controlPlane map[string]any) Mode {
 
 // Requested reports whether a control plane asks for the defaults. A mistyped request counts, because they cannot be added later.
 func Requested(controlPlane metav1.Object) bool {
-	return keys.Switch(controlPlane, Annotation, true)
+	return effective.Of(controlPlane).SafeDefaults.Or(true)
 }
 
 // entryFormat uses secretbox, whose keys have no limit of writes. identity reads snapshots and external databases from before the key.

@@ -24,6 +24,9 @@ const (
 	Record Role = "record"
 )
 
+// AppliedAnnotation has the values that an object has got from ClusterSettings and built-in classes, as lines of FIELD=VALUE SOURCE.
+const AppliedAnnotation = "slipway.dev/applied-settings"
+
 const anyObject = "any object"
 
 // Key is an annotation or a label.
@@ -35,8 +38,8 @@ type Key struct {
 	Type Type
 	// AtCreation is true for the settings that slipway create cluster chooses.
 	AtCreation bool
-	// Field is the field of ClusterSettings that applies without the annotation. OnWith is its value for a switch that is on, unless that is true.
-	Field, OnWith string
+	// Field is the field of ClusterSettings that applies without the annotation.
+	Field string
 	// WasInPatches is true if earlier versions showed the annotation to the patches of classes.
 	WasInPatches bool
 }
@@ -63,7 +66,7 @@ func IsState(name string) bool {
 	return key.Role == Record || key.Role == Request && key.On == "Cluster"
 }
 
-// Read returns an annotation, or else its field of ClusterSettings.
+// Read returns an annotation. Only package effective reads the ones with a Field.
 // With an error its value is invalid, or it is missing beside a similar key. Callers then keep the present state.
 func Read(object metav1.Object, name string) (value string, found bool, err error) {
 	if value, found = object.GetAnnotations()[name]; found {
@@ -75,8 +78,7 @@ func Read(object metav1.Object, name string) (value string, found bool, err erro
 	if similar := Misspellings(object, name); len(similar) > 0 {
 		return "", false, unknown(similar[0], []string{name})
 	}
-	value, found = byName[name].applied(object)
-	return value, found, nil
+	return "", false, nil
 }
 
 // Switch reads a boolean setting. A missing one is off; for one that is not understood it returns unclear.
@@ -85,11 +87,8 @@ func Switch(object metav1.Object, name string, unclear bool) bool {
 	if err != nil {
 		return unclear
 	}
-	return found && !isOff.MatchString(value)
+	return found && IsOn(value)
 }
 
-// Unclear reports whether Read fails.
-func Unclear(object metav1.Object, name string) bool {
-	_, _, err := Read(object, name)
-	return err != nil
-}
+// IsOn reads the valid value of a boolean setting.
+func IsOn(value string) bool { return value == "true" || !isOff.MatchString(value) }

@@ -24,7 +24,9 @@ func TestEachSlipInAKeyIsNamed(t *testing.T) {
 				if byName[written].Name != "" {
 					continue
 				}
-				if got := fmt.Sprint(Mistakes("", with(written, "true"))); !strings.Contains(got, " "+name) || !Unclear(with(written, "true"), name) {
+				object := with(written, "true")
+				_, _, err := Read(object, name)
+				if got := fmt.Sprint(Mistakes("", object)); !strings.Contains(got, " "+name) || err == nil || !MayHaveMistakes(object) {
 					t.Errorf("%s: got %s", written, got)
 				}
 			}

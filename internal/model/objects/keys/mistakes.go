@@ -40,6 +40,8 @@ func (k Key) SimilarPattern() string {
 }
 
 var (
+	hasSimilarDomain = regexp.MustCompile(similarDomain).MatchString
+
 	isOwn   = regexp.MustCompile(OwnPattern).MatchString
 	similar = sync.OnceValue(func() map[string]*regexp.Regexp {
 		all := map[string]*regexp.Regexp{}
@@ -52,10 +54,28 @@ var (
 	})
 )
 
-// resembles skips Kubernetes' keys first, because controllers read settings in each reconcile.
+// isUnknown is quick for Kubernetes' keys, because controllers read settings in each reconcile.
+func isUnknown(written string) bool {
+	return !strings.Contains(written, "k8s.io/") && !strings.Contains(written, "kubernetes.io/") && byName[written].Name == ""
+}
+
 func resembles(written, name string) bool {
-	return byName[written].Name == "" && !strings.Contains(written, "k8s.io/") && !strings.Contains(written, "kubernetes.io/") &&
-		similar()[name] != nil && similar()[name].MatchString(written)
+	return isUnknown(written) && similar()[name] != nil && similar()[name].MatchString(written)
+}
+
+// MayHaveMistakes is false if Read finds no misspelling and no label in place of any annotation.
+func MayHaveMistakes(object metav1.Object) bool {
+	for written := range object.GetAnnotations() {
+		if isUnknown(written) && hasSimilarDomain(written) {
+			return true
+		}
+	}
+	for written := range object.GetLabels() {
+		if strings.HasPrefix(written, "slipway.dev/") && byName[written].Role == Setting {
+			return true
+		}
+	}
+	return false
 }
 
 // Misspellings returns the unknown annotations of an object that resemble a setting or a request.

@@ -43,6 +43,7 @@ var (
 	objectName = newType("the name of an object", `[-.a-z0-9]*`)
 	outage     = newType("true or allow-outage", `|true|allow-outage`)
 	ranges     = newType("addresses such as 10.0.0.200-10.0.0.220", `|`+addressRange+`(,`+addressRange+`)*`)
+	seconds    = newType("a number of seconds such as 600", `[0-9]{1,7}`)
 	size       = newType("a number such as 10, or a percentage such as 5%", `\s*\+?0*[1-9][0-9]{0,15}%?\s*`)
 	strategy   = newType("Replace, InPlaceIfPossible or InPlaceOnly", `|Replace|InPlaceIfPossible|InPlaceOnly`)
 	subnet     = newType("a subnet such as 10.0.0.0/24", `|`+address+`/[0-9]{1,2}`)

@@ -14,7 +14,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -85,7 +84,7 @@ func Refusal(loss plan.Loss) string {
 	}
 	switch loss.Kind {
 	case plan.LossOfAddon:
-		if _, _, err := keys.Read(loss.Object, addons.AnnotationOf(loss.Name)); err != nil {
+		if err := addons.Mistake(loss.Object, loss.Name); err != nil {
 			return err.Error()
 		}
 	case plan.LossOfCluster:

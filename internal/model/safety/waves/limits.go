@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -22,6 +23,9 @@ const (
 	MaxChangingAnnotation = "slipway.dev/max-changing-clusters"
 	// FirstAnnotation selects by labels the Clusters that change before all others, such as stage=canary.
 	FirstAnnotation = "slipway.dev/change-first"
+	// MinHealthyAnnotation is the number of seconds for which the Clusters of a wave must stay healthy before the next wave begins. Without
+	// the other two annotations, each wave has one Cluster.
+	MinHealthyAnnotation = "slipway.dev/min-healthy-seconds"
 )
 
 // Limits are the user's limits for a change. The zero value changes all Clusters at once.
@@ -33,6 +37,8 @@ type Limits struct {
 	Most int
 	// First selects the Clusters that change first.
 	First labels.Selector
+	// MinHealthy is the time for which a wave must stay healthy.
+	MinHealthy time.Duration
 	// Err is a limit that is not understood. No Cluster changes then.
 	Err error
 }
@@ -44,13 +50,18 @@ func LimitsOf(owner metav1.Object, clusters int) Limits {
 		errSize = nil // charts accept this as no limit
 	}
 	first, _, errFirst := keys.Read(owner, FirstAnnotation)
-	switch err := cmp.Or(errSize, errFirst); {
+	healthy, _, errHealthy := keys.Read(owner, MinHealthyAnnotation)
+	seconds, _ := strconv.Atoi(healthy) // Read has checked it
+	switch err := cmp.Or(errSize, errFirst, errHealthy); {
 	case err != nil:
 		return Limits{Limited: true, Err: err}
-	case size+first == "":
+	case size+first == "" && seconds == 0:
 		return Limits{}
+	case size+first == "":
+		size = "1"
 	}
 	limits := ParseLimits(size, first, clusters)
+	limits.MinHealthy = time.Duration(seconds) * time.Second
 	if limits.Err != nil {
 		limits.Err = fmt.Errorf("annotation %s: %w", FirstAnnotation, limits.Err)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// RecordAnnotation lists, as CLUSTER@CHANGE, the Clusters that have got a change and are not healthy yet, while others wait.
+	// RecordAnnotation lists, as CLUSTER@CHANGE, the Clusters that have got a change and have not proven it yet, while others wait.
 	RecordAnnotation = "slipway.dev/open-wave"
 	// ContinueAnnotation lists, as CLUSTER@CHANGE, the Clusters for which the waves of that change do not wait. slipway why prints the value.
 	ContinueAnnotation = "slipway.dev/continue-without"
@@ -43,6 +43,17 @@ func (r Rollout[T]) entries(annotation string) []string {
 	})
 }
 
+// Entries returns the changes that an annotation of an owner lists for each Cluster.
+func Entries(owner metav1.Object, annotation string) map[string][]string {
+	changes := map[string][]string{}
+	for entry := range strings.SplitSeq(owner.GetAnnotations()[annotation], ",") {
+		if cluster, change, found := strings.Cut(entry, "@"); found {
+			changes[cluster] = append(changes[cluster], change)
+		}
+	}
+	return changes
+}
+
 // Recorded reports whether the waves have last seen a Cluster without health. One that returns, or is created again, must prove the change.
 func Recorded(owner metav1.Object, cluster string) bool {
 	return strings.Contains(","+owner.GetAnnotations()[RecordAnnotation], ","+cluster+"@")
@@ -51,7 +62,7 @@ func Recorded(owner metav1.Object, cluster string) bool {
 func (r Rollout[T]) stillRecorded(members []Member[T]) []string {
 	return where(r.entries(RecordAnnotation), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "@")
-		return slices.ContainsFunc(members, func(m Member[T]) bool { return m.Name == name })
+		return !slices.Contains(r.Dropped, entry) && slices.ContainsFunc(members, func(m Member[T]) bool { return m.Name == name })
 	})
 }
 

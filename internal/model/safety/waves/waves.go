@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package waves is the state machine by which classes, charts and patch versions reach many Clusters (docs/adr/0097-waves.md).
+// Package waves is the state machine by which classes, settings, charts and patch versions reach many Clusters (docs/adr/0097-waves.md).
 package waves
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -43,6 +44,8 @@ type Member[T any] struct {
 	Change string
 	// Unhealthy members come early in their wave, so that a change that repairs them reaches them soon.
 	Unhealthy bool
+	// HealthySince is the member's own last change of health, which finds an outage between two plans. It may be zero.
+	HealthySince time.Time
 	// Begun members complete their change before others start, and Broken ones get their correction regardless of the size.
 	// Delayed ones cannot start now, but keep their place as canaries.
 	Begun, Delayed bool
@@ -56,6 +59,9 @@ type Rollout[T any] struct {
 	Changes []string
 	Limits  Limits
 	Members []Member[T]
+	// Dropped are entries of the record whose Cluster is still a member, but has lost that change for good. It proves nothing about it.
+	Dropped []string
+	Now     time.Time
 }
 
 // Step is the next move of a rollout.
@@ -66,6 +72,9 @@ type Step[T any] struct {
 	Left int
 	// Lost explains that a Cluster has left without completing the change, and how to continue; empty if none has.
 	Lost string
+	// Proving explains that the last wave must stay healthy until Proven; empty if no wave waits for that.
+	Proving string
+	Proven  time.Time
 	// Continue is the command that passes over the Changing members.
 	Continue string
 	// Record must be written before the change reaches Next.
@@ -92,6 +101,8 @@ func (r Rollout[T]) Step() (step Step[T]) {
 			size = 1
 		}
 	}
+	proof := r.prove(in)
+	step.Proving, step.Proven = proof.message, proof.until
 	var next []Member[T]
 	switch {
 	case !r.Limits.Limited:
@@ -101,7 +112,7 @@ func (r Rollout[T]) Step() (step Step[T]) {
 	case len(in[Broken]) > 0:
 		again := where(in[Waiting], func(m Member[T]) bool { return slices.Contains(r.entries(RecordAnnotation), m.entry()) })
 		next = r.take(append(again, prefer(in[Broken], r.isCanary)...), size-len(in[Changing])-len(lost)-len(r.stillRecorded(in[Unknown])))
-	case len(step.Holding)+len(lost) == 0:
+	case len(step.Holding)+len(lost)+len(proof.entries) == 0:
 		next = r.take(first, min(size, cmp.Or(r.Limits.Most, size)))
 	}
 	step.Next, step.First, step.Continue = values(next), values(first), r.continueCommand(entriesOf(in[Changing]))
@@ -110,7 +121,7 @@ func (r Rollout[T]) Step() (step Step[T]) {
 		open = lost // also while no Cluster waits, because a mistyped selector hides them all
 	}
 	if r.Limits.Limited && step.Left+len(in[Later])+len(in[Unknown]) > len(next) {
-		open = slices.Concat(lost, entriesOf(in[Changing]), entriesOf(next), r.stillRecorded(in[Unknown]),
+		open = slices.Concat(proof.entries, lost, entriesOf(in[Changing]), entriesOf(next), r.stillRecorded(in[Unknown]),
 			r.stillRecorded(where(in[Waiting], func(m Member[T]) bool { return m.Unhealthy })))
 		if len(lost) > 0 && step.Left > 0 {
 			step.Lost = r.lostMessage(lost)

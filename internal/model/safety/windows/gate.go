@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -34,6 +35,8 @@ type Gate struct {
 	Recheck time.Time
 	// MaxAge is the lowest maximum age of Machines; 0 for none.
 	MaxAge time.Duration
+	// AwaitsSettings is true if no window closes the gate, but a setting that decides how the work is done.
+	AwaitsSettings bool
 }
 
 // Selects reports whether a policy applies to a Cluster. With an invalid selector it applies to its whole namespace, and keeps that closed.
@@ -158,6 +161,8 @@ func (g Gate) Hold() *plan.Decision {
 	switch {
 	case !g.Closed:
 		return nil
+	case g.AwaitsSettings:
+		return new(plan.Wait(configv1.WaitingForSettingsReason, g.Message).RecheckAt(g.Recheck))
 	case g.Opens.IsZero():
 		return new(plan.Block(maintenancev1.NoWindowReason, g.Message).RecheckAt(g.Recheck))
 	}
@@ -171,7 +176,7 @@ func IsHold(reason string) bool {
 
 // ReasonOr passes the reason of a hold on to a condition, which otherwise has its usual one.
 func ReasonOr(reason, usual string) string {
-	if IsHold(reason) {
+	if IsHold(reason) || reason == configv1.WaitingForSettingsReason {
 		return reason
 	}
 	return usual

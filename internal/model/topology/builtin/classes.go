@@ -19,21 +19,44 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
-// The names of the classes.
+// The names of the current classes, and of their first version.
 const (
-	Hosts      = "slipway-hosts-v1"
-	Containers = "slipway-containers-v1"
-	Memory     = "slipway-memory-v1"
+	Hosts      = "slipway-hosts-v2"
+	Containers = "slipway-containers-v2"
+	Memory     = "slipway-memory-v2"
+
+	HostsV1      = "slipway-hosts-v1"
+	ContainersV1 = "slipway-containers-v1"
+	MemoryV1     = "slipway-memory-v1"
 )
 
 // The ranges of a Cluster that names none.
 const PodCIDR, ServiceCIDR = "10.244.0.0/16", "10.96.0.0/16"
 
-// Names lists all classes.
-var Names = []string{Hosts, Containers, Memory}
+// Current lists the classes for new Clusters, and Names all.
+var (
+	Current = []string{Hosts, Containers, Memory}
+	Names   = append(slices.Clip(Current), HostsV1, ContainersV1, MemoryV1)
+)
 
 //go:embed v1.tmpl
 var first string
+
+//go:embed v2.tmpl
+var second string
+
+// Latest returns the current version of a built-in class; empty for another name.
+func Latest(name string) string {
+	if at := slices.Index(Names, name); at >= 0 {
+		return Current[at%len(Current)]
+	}
+	return ""
+}
+
+// IsCurrent reports whether a Cluster has a built-in class of the current version.
+func IsCurrent(cluster *clusterv1.Cluster) bool {
+	return slices.Contains(Current, cluster.Spec.Topology.ClassRef.Name)
+}
 
 // ClassOf returns the built-in class of a Cluster; empty if it has another or none.
 func ClassOf(cluster *clusterv1.Cluster) string {
@@ -45,13 +68,16 @@ func ClassOf(cluster *clusterv1.Cluster) string {
 
 // Objects returns the templates of a class, and then the class; nil for another name.
 func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
-	prefix := map[string]string{Hosts: "Host", Containers: "Docker", Memory: "Dev"}[name]
+	latest, source := Latest(name), first
+	prefix := map[string]string{Hosts: "Host", Containers: "Docker", Memory: "Dev"}[latest]
 	if prefix == "" {
 		return nil
+	} else if name == latest {
+		source = second
 	}
 	var text strings.Builder
-	utilruntime.Must(template.Must(template.New("").Delims("<<", ">>").Parse(first)).Execute(&text, map[string]any{
-		"name": name, "prefix": prefix, "hosts": name == Hosts, "containers": name == Containers, "memory": name == Memory,
+	utilruntime.Must(template.Must(template.New("").Delims("<<", ">>").Parse(source)).Execute(&text, map[string]any{
+		"name": name, "prefix": prefix, "hosts": latest == Hosts, "containers": latest == Containers, "memory": latest == Memory,
 		"components": []string{"apiServer", "controllerManager", "scheduler"},
 	}))
 	for document := range strings.SplitSeq(text.String(), "\n---\n") {

@@ -5,13 +5,11 @@ package settings
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
@@ -19,21 +17,10 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
-
-// Selects reports whether settings are for a Cluster.
-func Selects(object *configv1.ClusterSettings, cluster *clusterv1.Cluster) bool {
-	spec := object.Spec
-	if object.Namespace != cluster.Namespace || spec.ClusterName != "" && spec.ClusterName != cluster.Name ||
-		spec.ClassName != "" && spec.ClassName != cluster.Spec.Topology.ClassRef.Name {
-		return false
-	}
-	selector, err := metav1.LabelSelectorAsSelector(cmp.Or(spec.ClusterSelector, &metav1.LabelSelector{}))
-	return err == nil && selector.Matches(labels.Set(cluster.Labels))
-}
 
 // IsNew reports whether a Cluster gets its settings without waves. A status that was lost, as in a move, makes no Cluster new.
 func IsNew(cluster *clusterv1.Cluster) bool {
@@ -44,57 +31,52 @@ func IsNew(cluster *clusterv1.Cluster) bool {
 
 // Resolve returns the record of a Cluster after all waves. With an error, the Cluster must keep the one that it has.
 func Resolve(all []configv1.ClusterSettings, cluster *clusterv1.Cluster) (Values, error) {
-	var own []*configv1.ClusterSettings
-	for i := range all {
-		if Selects(&all[i], cluster) {
-			own = append(own, &all[i])
-		}
+	own := Selecting(all, cluster)
+	values, conflict := given(own)
+	staying := kept(all, cluster)
+	merged := classDefaults(cluster).With(staying).With(values).With(markers(own, cluster))
+	if policies := merged[effective.Policies]; merged[effective.Provider].Text == effective.OwnNetwork && isOfClass(policies) {
+		merged[effective.Policies] = Value{"false", policies.Source}
 	}
-	slices.SortFunc(own, func(a, b *configv1.ClusterSettings) int { return cmp.Compare(a.Name, b.Name) })
-	given := Values{}
-	for _, object := range own {
-		values := Of(object)
-		for _, field := range values.Fields() {
-			if other, found := given[field]; found && other.Text != values[field].Text {
-				return nil, fmt.Errorf("%s and %s differ in %s; remove the field from one of them, or select other Clusters", other.Source, values[field].Source, field)
-			}
-		}
-		given = values.With(given)
-	}
-	merged := classDefaults(cluster).With(Recorded(cluster)).With(given)
-	if merged[Provider].Text == OwnNetwork && strings.HasPrefix(merged[Policies].Source, clusterv1.ClusterClassKind) {
-		merged[Policies] = Value{"false", merged[Policies].Source}
-	}
-	return merged, cmp.Or(checkNetwork(given[Provider], cluster), checkAddresses(given[Addresses], cluster))
+	return merged, cmp.Or(conflict, checkNetwork(values[effective.Provider], cluster), checkAddresses(values[effective.Addresses], cluster))
 }
 
-// classDefaults are for new Clusters only, so a running one that changes to the class gets nothing.
+func isOfClass(value Value) bool { return strings.HasPrefix(value.Source, clusterv1.ClusterClassKind) }
+
+// classDefaults of a first version are for new Clusters only, so a running one that changes to such a class gets nothing.
 func classDefaults(cluster *clusterv1.Cluster) Values {
-	name := builtin.ClassOf(cluster)
-	network, labelled := cluster.Labels[hosts.NetworkLabel]
-	if name == "" || name == builtin.Memory || !IsNew(cluster) {
+	name, isNew := builtin.ClassOf(cluster), IsNew(cluster)
+	if name == "" || builtin.Latest(name) == builtin.Memory || !isNew && !builtin.IsCurrent(cluster) {
 		return nil
 	}
 	of := func(text string) Value { return Value{text, clusterv1.ClusterClassKind + "/" + name} }
-	values := Values{Provider: of(DefaultNetwork), Policies: of("true"), Workerless: of("true"), Addons: of("storage,load-balancer,metrics")}
-	if name == builtin.Hosts {
-		values[Addons], values[hosts.ClosePortsSetting] = of("storage,metrics"), of("true")
+	values := Values{
+		effective.Provider: of(effective.DefaultNetwork), effective.Policies: of("true"), effective.Workerless: of("true"),
+		effective.Addons: of("storage,load-balancer,metrics"),
 	}
-	if labelled && network != hosts.DefaultNetwork || keys.Switch(cluster, addons.OwnNetworkAnnotation, true) {
-		values[Provider] = of(OwnNetwork)
+	if builtin.Latest(name) == builtin.Hosts {
+		values[effective.Addons], values[effective.ClosePorts] = of("storage,metrics"), of("true")
+	}
+	network, labelled := cluster.Labels[hosts.NetworkLabel]
+	own := effective.Of(cluster).OwnNetwork
+	switch had, recorded := Recorded(cluster)[effective.Provider]; {
+	case !isNew && recorded: // a running Cluster has the network with which it began
+		values[effective.Provider] = of(had.Text)
+	case (labelled || !isNew) && network != hosts.DefaultNetwork, own.Or(true) && (own.Annotated || own.Err != nil):
+		values[effective.Provider] = of(effective.OwnNetwork)
 	}
 	return values
 }
 
 func checkNetwork(wanted Value, cluster *clusterv1.Cluster) error {
-	label := cluster.Labels[hosts.NetworkLabel]
-	switch had, _ := keys.Applied(cluster, Provider); {
-	case wanted.Text == DefaultNetwork && label != "" && label != hosts.DefaultNetwork:
+	label, wantsDefault := cluster.Labels[hosts.NetworkLabel], wanted.Text == effective.DefaultNetwork
+	switch had := Recorded(cluster)[effective.Provider].Text; {
+	case wantsDefault && label != "" && label != hosts.DefaultNetwork:
 		return fmt.Errorf("%s asks for Slipway's Pod network, and the label %s for another; remove one of them", wanted.Source, hosts.NetworkLabel)
-	case wanted.Text == "", wanted.Text == had, IsNew(cluster), (wanted.Text == DefaultNetwork) == (label == hosts.DefaultNetwork):
+	case wanted.Text == "", wanted.Text == had, IsNew(cluster), wantsDefault == (label == hosts.DefaultNetwork):
 		return nil
 	}
-	return fmt.Errorf("%s cannot change the Pod network of a running Cluster; remove %s, or select other Clusters", wanted.Source, Provider)
+	return fmt.Errorf("%s cannot change the Pod network of a running Cluster; remove %s, or select other Clusters", wanted.Source, effective.Provider)
 }
 
 func checkAddresses(wanted Value, cluster *clusterv1.Cluster) error {
@@ -107,25 +89,33 @@ func checkAddresses(wanted Value, cluster *clusterv1.Cluster) error {
 		err = fmt.Errorf("%s is the endpoint of the API; leave it out", endpoint)
 	}
 	if err != nil {
-		return fmt.Errorf("%s of %s: %w", Addresses, wanted.Source, err)
+		return fmt.Errorf("%s of %s: %w", effective.Addresses, wanted.Source, err)
 	}
 	return nil
 }
 
-// Awaited explains why a control plane must not create its first Machine yet; empty if it may. Some settings cannot be added later.
-func Awaited(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, controlPlane metav1.Object) string {
-	if len(all) == 0 && builtin.ClassOf(cluster) == "" || lifecycle.FirstUID(cluster) != cluster.UID {
-		return ""
+// Share returns the next record of a running Cluster, with the part of the wanted one that an object rolls out: its own values, and the
+// defaults in place of the values that it has given. A nil object gets the rest, which are the defaults of the class.
+func Share(object *configv1.ClusterSettings, recorded, wanted Values) Values {
+	var own Values
+	if object != nil {
+		own = Of(object)
 	}
-	wanted, err := Resolve(all, cluster)
-	if err != nil {
-		return err.Error()
+	next := recorded.With(nil)
+	for field := range recorded.With(wanted) {
+		from, to := recorded[field], wanted[field]
+		responsible := cmp.Or(to.Object(), from.Object())
+		value, sets := own[field]
+		switch {
+		case object == nil && responsible != "":
+		case object != nil && Kind.Kind+"/"+responsible != SourceOf(object) && !(sets && to.Object() != "" && value.Text == to.Text):
+		case to.Source == "":
+			delete(next, field)
+		default:
+			next[field] = to
+		}
 	}
-	if !maps.Equal(wanted, Recorded(cluster)) || wanted[SafeDefaults].Text == "true" && Recorded(controlPlane)[SafeDefaults].Text != "true" ||
-		LacksRanges(cluster) {
-		return "waiting for the settings of Cluster " + cluster.Name
-	}
-	return ""
+	return next
 }
 
 // LacksRanges reports whether a new Cluster of a built-in class still needs the default ranges for Pods or Services.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,9 +18,8 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -29,32 +27,29 @@ import (
 // Kind is that of ClusterSettings.
 var Kind = configv1.GroupVersion.WithKind(configv1.ClusterSettingsKind)
 
-// The fields with rules of their own, and some of their values.
-const (
-	Addons       = "addons"
-	Provider     = "network.provider"
-	Policies     = "network.policies"
-	Addresses    = "loadBalancer.addresses"
-	Registries   = "registries.secretName"
-	SafeDefaults = "safeDefaults"
-	Workerless   = "runPodsWithoutWorkers"
-	Strategy     = "updateStrategy"
-	Behavior     = "behavior"
-	moves        = "volumes.moveWithRollouts"
-	outage       = "volumes.allowOutage"
-
-	DefaultNetwork = "Default"
-	OwnNetwork     = "None"
-	LikeClusterAPI = "ClusterAPI"
-)
-
 // Value is a setting, in the format of its annotation, and the object that has given it. The schema allows no space in Text.
 type Value struct{ Text, Source string }
+
+// Object returns the name of the ClusterSettings that have given a value; empty for another source.
+func (v Value) Object() string {
+	if name, found := strings.CutPrefix(v.Source, Kind.Kind+"/"); found {
+		return name
+	}
+	return ""
+}
 
 // Values are by field.
 type Values map[string]Value
 
-// Recorded reads the record of an object.
+// emptyRecord distinguishes a record without values from one that kubectl replace has dropped. Readers skip the line.
+const emptyRecord = "defaults\n"
+
+// HasRecord is false for an object that has never had settings, or has lost its record.
+func HasRecord(object metav1.Object) bool {
+	return object.GetAnnotations()[keys.AppliedAnnotation] != ""
+}
+
+// Recorded reads the record of an object, in order to change it. Package effective has the values that apply.
 func Recorded(object metav1.Object) Values {
 	values := Values{}
 	for line := range strings.SplitSeq(object.GetAnnotations()[keys.AppliedAnnotation], "\n") {
@@ -75,7 +70,7 @@ func (v Values) Encode() string {
 	for _, field := range v.Fields() {
 		fmt.Fprintf(&text, "%s=%s %s\n", field, v[field].Text, v[field].Source)
 	}
-	return text.String()
+	return cmp.Or(text.String(), emptyRecord)
 }
 
 // With returns a copy in which other values take precedence.
@@ -107,68 +102,31 @@ func (v Values) Write(kind schema.GroupVersionKind, object metav1.Object) []plan
 		return nil
 	}
 	var changes []string
-	for _, field := range v.Fields() {
-		if v[field] != before[field] {
-			changes = append(changes, field+"="+v[field].Text)
+	for _, field := range before.With(v).Fields() {
+		switch value, stays := v[field]; {
+		case isMarker(field), value == before[field]:
+		case stays:
+			changes = append(changes, field+"="+value.Text)
+		default:
+			changes = append(changes, "the default of "+field)
 		}
 	}
-	return []plan.Action{inplace.Swap(kind, object, keys.AppliedAnnotation, v.Encode(), "it gets "+cmp.Or(strings.Join(changes, " "), "its defaults"))}
-}
-
-// Of returns the fields that an object sets.
-func Of(object *configv1.ClusterSettings) Values {
-	spec, values := object.Spec, Values{}
-	set := func(field, text string) { values[field] = Value{text, Kind.Kind + "/" + object.Name} }
-	for field, text := range map[string]string{
-		Provider: spec.Network.Provider, Addresses: strings.Join(spec.LoadBalancer.Addresses, ","), "loadBalancer.subnet": spec.LoadBalancer.Subnet,
-		Strategy: spec.UpdateStrategy, Behavior: spec.Behavior,
-	} {
-		if text != "" {
-			set(field, text)
-		}
-	}
-	for field, on := range map[string]*bool{
-		hosts.ClosePortsSetting: spec.Network.CloseInternalPorts,
-		Policies:                spec.Network.Policies, SafeDefaults: spec.SafeDefaults, Workerless: spec.RunPodsWithoutWorkers,
-		moves: spec.Volumes.MoveWithRollouts, outage: spec.Volumes.AllowOutage,
-	} {
-		if on != nil {
-			set(field, strconv.FormatBool(*on))
-		}
-	}
-	if spec.Addons != nil {
-		ordered := slices.DeleteFunc(slices.Clone(addons.Optional), func(name string) bool { return !slices.Contains(*spec.Addons, name) })
-		set(Addons, cmp.Or(strings.Join(ordered, ","), "none"))
-	}
-	if name := spec.Registries.SecretName; name != nil {
-		set(Registries, *name)
-	}
-	return values
-}
-
-// Effective returns the values with which the controllers treat an object of a kind.
-func Effective(kind string, object metav1.Object) Values {
-	values := Recorded(object)
-	for _, key := range keys.Annotations {
-		if text, found := object.GetAnnotations()[key.Name]; found && key.Field != "" && key.OnWith == "" && key.IsOn(kind) {
-			values[key.Field] = Value{text, "annotation " + key.Name}
-		}
-	}
-	if kind == clusterv1.ClusterKind && object.GetAnnotations()[addons.OwnNetworkAnnotation] != "" && keys.Switch(object, addons.OwnNetworkAnnotation, true) {
-		values[Provider] = Value{OwnNetwork, "annotation " + addons.OwnNetworkAnnotation}
-	}
-	return values
+	reason := "it gets " + cmp.Or(strings.Join(changes, " "), "the rules for a removal of its settings")
+	return []plan.Action{inplace.Swap(kind, object, keys.AppliedAnnotation, v.Encode(), reason)}
 }
 
 // VolumePolicy returns the policy of a Cluster, which may be nil, with its settings for volumes.
 func VolumePolicy(policy *storagev1.VolumePolicy, cluster metav1.Object) *storagev1.VolumePolicy {
-	move, hasMove := keys.Applied(cluster, moves)
-	stop, hasStop := keys.Applied(cluster, outage)
-	if !hasMove && !hasStop {
+	s := effective.Of(cluster)
+	if !s.MoveWithRollouts.IsSet() && !s.AllowOutage.IsSet() {
 		return policy
 	}
 	merged := ptr.Deref(policy, storagev1.VolumePolicy{})
-	merged.Spec.MoveWithRollouts = move == "true" || !hasMove && merged.Spec.MoveWithRollouts
-	merged.Spec.AllowOutage = stop == "true" || !hasStop && merged.Spec.AllowOutage
+	if s.MoveWithRollouts.IsSet() {
+		merged.Spec.MoveWithRollouts = s.MoveWithRollouts.Value
+	}
+	if s.AllowOutage.IsSet() {
+		merged.Spec.AllowOutage = s.AllowOutage.Value
+	}
 	return &merged
 }

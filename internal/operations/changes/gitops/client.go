@@ -46,25 +46,40 @@ type warningClient struct {
 	shown []string
 }
 
+func (c *warningClient) Create(ctx context.Context, object client.Object, options ...client.CreateOption) error {
+	if text, err := json.Marshal(object); err == nil {
+		c.checkOverrides(ctx, object, (&client.CreateOptions{}).ApplyOptions(options).FieldManager, text)
+	}
+	return c.Client.Create(ctx, object, options...)
+}
+
 func (c *warningClient) Patch(ctx context.Context, object client.Object, patch client.Patch, options ...client.PatchOption) error {
-	c.check(ctx, object, (&client.PatchOptions{}).ApplyOptions(options).FieldManager, func(dry client.Writer, result client.Object) error {
+	writer := (&client.PatchOptions{}).ApplyOptions(options).FieldManager
+	if text, err := patch.Data(object); err == nil {
+		c.checkOverrides(ctx, object, writer, text)
+	}
+	c.check(ctx, object, writer, func(dry client.Writer, result client.Object) error {
 		return dry.Patch(ctx, result, patch, options...)
 	})
 	return c.Client.Patch(ctx, object, patch, options...)
 }
 
 func (c *warningClient) Update(ctx context.Context, object client.Object, options ...client.UpdateOption) error {
-	c.check(ctx, object, (&client.UpdateOptions{}).ApplyOptions(options).FieldManager, func(dry client.Writer, result client.Object) error {
+	writer := (&client.UpdateOptions{}).ApplyOptions(options).FieldManager
+	if text, err := json.Marshal(object); err == nil {
+		c.checkOverrides(ctx, object, writer, text)
+	}
+	c.check(ctx, object, writer, func(dry client.Writer, result client.Object) error {
 		return dry.Update(ctx, result, options...)
 	})
 	return c.Client.Update(ctx, object, options...)
 }
 
 func (c *warningClient) Apply(ctx context.Context, configuration runtime.ApplyConfiguration, options ...client.ApplyOption) error {
-	// Without force, the server refuses to change the fields of others.
-	if chosen := (&client.ApplyOptions{}).ApplyOptions(options); ptr.Deref(chosen.Force, false) {
-		object := &unstructured.Unstructured{}
-		if text, err := json.Marshal(configuration); err == nil && object.UnmarshalJSON(text) == nil {
+	chosen, object := (&client.ApplyOptions{}).ApplyOptions(options), &unstructured.Unstructured{}
+	if text, err := json.Marshal(configuration); err == nil && object.UnmarshalJSON(text) == nil {
+		c.checkOverrides(ctx, object, chosen.FieldManager, text)
+		if ptr.Deref(chosen.Force, false) { // without force, the server refuses to change the fields of others
 			c.check(ctx, object, chosen.FieldManager, func(dry client.Writer, result client.Object) error {
 				return dry.Apply(ctx, client.ApplyConfigurationFromUnstructured(result.(*unstructured.Unstructured)), options...)
 			})

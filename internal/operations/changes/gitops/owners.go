@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gitops warns before a write that Flux, Argo CD or Helm would undo.
+// Package gitops warns before a write that Flux, Argo CD or Helm would undo, or that overrides ClusterSettings.
 package gitops
 
 import (

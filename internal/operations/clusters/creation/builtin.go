@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/workerless"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
@@ -45,7 +46,8 @@ func (r builtinReader) Get(ctx context.Context, key client.ObjectKey, into clien
 
 // ValidateForClass is Validate for a Cluster of a class. It turns the given flags into variables of a built-in class, and refuses them for others.
 func (r Request) ValidateForClass(class string, given func(flag string) bool) (spec Spec, values []string, err error) {
-	provider := map[string]string{builtin.Hosts: ProviderHosts, builtin.Containers: ProviderDocker, builtin.Memory: ProviderMemory}[path.Base(class)]
+	providers := map[string]string{builtin.Hosts: ProviderHosts, builtin.Containers: ProviderDocker, builtin.Memory: ProviderMemory}
+	provider := providers[builtin.Latest(path.Base(class))]
 	for _, flag := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector", "site", "cert-name"} {
 		if given(flag) && (provider == "" || flag == "provider" && r.Provider != provider) {
 			return spec, nil, operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", flag)
@@ -78,6 +80,17 @@ func (r Request) ValidateForClass(class string, given func(flag string) bool) (s
 	return spec, values, nil
 }
 
+// OpenPortsWarning is empty if a new Cluster on hosts gets closed internal ports, or if its files say otherwise on purpose.
+func OpenPortsWarning(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) string {
+	all := &configv1.ClusterSettingsList{}
+	_ = c.List(ctx, all, client.InNamespace(cluster.Namespace)) // without the list, the warning is the safe answer
+	if values, _ := settings.Resolve(all.Items, cluster); values[effective.ClosePorts].Source != "" {
+		return ""
+	}
+	return "On hosts without a firewall, etcd and the kubelets of this cluster answer every address. To close these ports, create it with --class " +
+		builtin.Hosts + ", or set " + effective.ClosePorts + " in ClusterSettings."
+}
+
 // LeaveToSettings removes the defaults from a new Cluster that would override its ClusterSettings or its built-in class.
 func LeaveToSettings(ctx context.Context, c client.Reader, spec Spec, object *unstructured.Unstructured) error {
 	if object.GroupVersionKind() != clustertree.ClusterKind {
@@ -93,20 +106,20 @@ func LeaveToSettings(ctx context.Context, c client.Reader, spec Spec, object *un
 		return fmt.Errorf("list ClusterSettings: %w", err)
 	}
 	values, err := settings.Resolve(all.Items, cluster)
-	if given := values[settings.Addons]; spec.Addons == "" && spec.Addresses+spec.Image != "" && strings.HasPrefix(given.Source, settings.Kind.Kind) {
+	if given := values[effective.Addons]; spec.Addons == "" && spec.Addresses+spec.Image != "" && strings.HasPrefix(given.Source, settings.Kind.Kind) {
 		return operations.UsageErrorf("with --image or --load-balancer-addresses, the add-ons of %s do not apply; add --addons %s", given.Source, given.Text)
 	}
 	// With an image of the user, the command must know the add-ons to provide their images.
 	if spec.Addons+spec.Addresses+spec.Image != "" {
-		delete(values, settings.Addons)
+		delete(values, effective.Addons)
 	}
 	for _, name := range []string{addons.SelectionAnnotation, addons.PoliciesAnnotation, workerless.Annotation} {
 		if _, set := values[keys.Annotation(name).Field]; set {
 			unstructured.RemoveNestedField(object.Object, "metadata", "annotations", name)
 		}
 	}
-	if values[settings.Provider].Text == settings.OwnNetwork && cluster.Labels[NetworkLabel] == NetworkDefault {
-		return operations.UsageErrorf("%s gives this Cluster no Pod network; add --network none", values[settings.Provider].Source)
+	if values[effective.Provider].Text == effective.OwnNetwork && cluster.Labels[NetworkLabel] == NetworkDefault {
+		return operations.UsageErrorf("%s gives this Cluster no Pod network; add --network none", values[effective.Provider].Source)
 	}
 	if len(object.GetAnnotations()) == 0 {
 		object.SetAnnotations(nil)

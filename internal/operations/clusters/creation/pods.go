@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/workerless"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
@@ -109,7 +110,7 @@ func KeepPodMetadata(object, live *unstructured.Unstructured) {
 
 // HasOwnNetwork reports whether a Cluster was created with --network none.
 func HasOwnNetwork(cluster metav1.Object) bool {
-	return keys.Switch(cluster, addons.OwnNetworkAnnotation, true)
+	return effective.Of(cluster).OwnNetwork.Or(true)
 }
 
 // joinStep is the last step without a Pod network, because the user installs one after the command.
@@ -121,7 +122,7 @@ func joinStep(tree clustertree.Tree, desired int) diagnosis.Step {
 // PodNotes explain where the Pods of a cluster run, and name a missing Pod network and flags without effect.
 func PodNotes(spec Spec, cluster metav1.Object) []string {
 	var notes []string
-	if spec.Workers == 0 && keys.Switch(cluster, workerless.Annotation, false) {
+	if spec.Workers == 0 && effective.Of(cluster).RunPodsWithoutWorkers.Or(false) {
 		notes = append(notes, "Pods run on the control plane until the cluster has workers.")
 	}
 	switch {

@@ -19,8 +19,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
-	"github.com/slipway-project/slipway/internal/model/addons/registries"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -97,7 +96,7 @@ type Progress struct {
 func ReadProgress(ctx context.Context, c client.Reader, key client.ObjectKey) (p Progress, _ error) {
 	cluster, secret := &clusterv1.Cluster{}, &corev1.Secret{}
 	err := c.Get(ctx, key, cluster)
-	if name := keys.Value(cluster, registries.Annotation); name != "" {
+	if name := effective.Of(cluster).RegistriesSecret.Value; name != "" {
 		err = client.IgnoreNotFound(c.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: name}, secret))
 	}
 	if err != nil {

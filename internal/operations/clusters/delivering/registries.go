@@ -19,7 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/registries"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -94,7 +94,7 @@ func (r Registries) Store(ctx context.Context, c client.Client, cluster client.O
 
 // Set replaces the settings of an existing Cluster, or removes them.
 func (r Registries) Set(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time) error {
-	if r == nil && cluster.Annotations[registries.Annotation] == "" && keys.Value(cluster, registries.Annotation) != "" {
+	if secret := effective.Of(cluster).RegistriesSecret; r == nil && !secret.Annotated && secret.Value != "" {
 		return fmt.Errorf(`Cluster %s has its registries from ClusterSettings; set registries.secretName to "" there`, cluster.Name)
 	}
 	if err := r.Store(ctx, c, cluster); err != nil {

@@ -18,7 +18,10 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -84,11 +87,20 @@ func (c Change) Apply(tree clustertree.Tree) (*clusterv1.Cluster, error) {
 			selected = append(selected, name)
 		}
 	}
+	// A value that the files give needs no annotation, which would override their later edits.
+	fromFiles := settings.Recorded(cluster)
+	choose := func(key, value string) {
+		if recorded := fromFiles[keys.Annotation(key).Field]; recorded.Text == value && (recorded.Object() != "" || builtin.IsCurrent(cluster)) {
+			delete(cluster.Annotations, key)
+		} else {
+			set(key, value)
+		}
+	}
 	// With None, the controller still removes objects that a restore brings back.
-	set(addons.SelectionAnnotation, cmp.Or(strings.Join(selected, ","), None))
+	choose(addons.SelectionAnnotation, cmp.Or(strings.Join(selected, ","), None))
 	// Also the value "false" says that the agents have the tunnel, unlike the agents of an older cluster.
 	if slices.Contains(names, addons.Policies) && (c.Enable || addons.Selected(cluster, addons.Policies)) {
-		set(addons.PoliciesAnnotation, fmt.Sprint(c.Enable))
+		choose(addons.PoliciesAnnotation, fmt.Sprint(c.Enable))
 	}
 	return cluster, nil
 }

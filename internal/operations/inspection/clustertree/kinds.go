@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // Kinds of the objects in a tree.
@@ -51,7 +52,7 @@ var (
 
 // Kinds returns the kinds that a tree can contain: the kinds of Slipway, and the given ones.
 func Kinds(references ...clusterv1.ContractVersionedObjectReference) []schema.GroupKind {
-	kinds := []schema.GroupKind{MachinePoolKind, windows.PolicyKind.GroupKind()}
+	kinds := []schema.GroupKind{MachinePoolKind, windows.PolicyKind.GroupKind(), settings.Kind.GroupKind()}
 	for _, kind := range []schema.GroupVersionKind{
 		ClusterKind, MachineDeploymentKind, MachineSetKind, MachineKind, MachineHealthCheckKind, ClusterResourceSetKind, ClusterResourceSetBindingKind,
 		DockerClusterKind, DockerMachineKind, DevClusterKind, DevMachineKind, KubeadmControlPlaneKind, KubeadmConfigKind,

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 )
@@ -55,6 +56,11 @@ func OfMachineDeployment(deployment clusterv1.MachineDeployment) Object {
 // OfMachinePool returns a MachinePool.
 func OfMachinePool(pool clusterv1.MachinePool) Object {
 	return Object{Kind: MachinePoolKind.Kind, Object: &pool, Conditions: pool.Status.Conditions}
+}
+
+// OfSettings returns ClusterSettings.
+func OfSettings(object *configv1.ClusterSettings) Object {
+	return Object{Kind: configv1.ClusterSettingsKind, Object: object, Conditions: object.Status.Conditions}
 }
 
 // OfResourceSet returns a ClusterResourceSet.

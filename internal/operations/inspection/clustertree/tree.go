@@ -14,12 +14,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // Tree is a Cluster with its objects, sorted by name.
@@ -49,6 +51,9 @@ type Tree struct {
 	// Policies select the Cluster, and Window is their verdict at the time of New. Both are empty without the right to list them.
 	Policies []maintenancev1.MaintenancePolicy
 	Window   windows.Gate
+	// Settings are the ClusterSettings that concern the Cluster. SettingsHidden is set by a caller that may not list them.
+	Settings       []configv1.ClusterSettings
+	SettingsHidden bool
 	// Others are objects of providers that nothing refers to any more, as during a deletion.
 	Others []*contract.Object
 	// StartControllers is set by a caller that finds no running controllers. It is the command that starts them, or shows their failure.
@@ -69,6 +74,7 @@ func New(objects []*unstructured.Unstructured, name string) (Tree, error) {
 	}
 	c.resolveReferences()
 	c.selectPolicies()
+	c.selectSettings()
 	if c.Cluster != nil {
 		for _, set := range SelectResourceSets(c.resourceSets, c.Cluster) {
 			c.ResourceSets = append(c.ResourceSets, c.forCluster(set))
@@ -119,6 +125,8 @@ func (c *collector) add(object *unstructured.Unstructured) error {
 		}
 	case windows.PolicyKind.GroupKind():
 		return appendIf(&c.Policies, object, func(*maintenancev1.MaintenancePolicy) bool { return true })
+	case settings.Kind.GroupKind():
+		return appendIf(&c.Settings, object, func(*configv1.ClusterSettings) bool { return true })
 	case MachinePoolKind:
 		return appendIf(&c.MachinePools, object, func(p *clusterv1.MachinePool) bool { return p.Spec.ClusterName == c.name })
 	case MachineHealthCheckKind.GroupKind():

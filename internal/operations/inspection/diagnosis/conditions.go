@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -60,6 +61,7 @@ var readinessConditions = []string{
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
 	setAside, paused, chartProblem, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved, policyNotReady,
+	settingsNotApplied,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.
@@ -147,7 +149,7 @@ var reportingKinds = []string{
 	clustertree.KubeadmControlPlaneKind.Kind, clustertree.KubeadmConfigKind.Kind,
 	clustertree.MachinePoolKind.Kind, clustertree.DockerMachinePoolKind.Kind, clustertree.DevMachinePoolKind.Kind,
 	clustertree.DockerClusterKind.Kind, clustertree.DockerMachineKind.Kind, clustertree.DevClusterKind.Kind, clustertree.DevMachineKind.Kind,
-	hostsv1.HostKind, hostsv1.HostClusterKind, hostsv1.HostMachineKind,
+	hostsv1.HostKind, hostsv1.HostClusterKind, hostsv1.HostMachineKind, configv1.ClusterSettingsKind,
 }
 
 func notReported(object clustertree.Object) *metav1.Condition {

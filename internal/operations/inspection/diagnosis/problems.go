@@ -53,7 +53,6 @@ var conditionsNeedingAction = []metav1.Condition{
 	{Type: clusterv1.RotatingAuthoritiesCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RotationBlockedReason},
 	{Type: clusterv1.EtcdQuorumLostCondition, Status: metav1.ConditionTrue},
 	{Type: storagev1.VolumeTasksProgressingCondition, Status: metav1.ConditionFalse},
-	{Type: configv1.SettingsAppliedCondition, Status: metav1.ConditionFalse, Reason: configv1.SettingsRefusedReason},
 	{Type: configv1.ProgramsAvailableCondition, Status: metav1.ConditionFalse, Reason: configv1.BuildFailedReason},
 	{Type: clusterv1.RestoringEtcdCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RestoreBlockedReason},
 	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},
@@ -65,7 +64,7 @@ func conditionNeedsAction(condition metav1.Condition) bool {
 	if condition.Status != metav1.ConditionTrue && (reasonsNeedingAction[condition.Reason] || slices.Contains(providerReasons, condition.Reason)) {
 		return true
 	}
-	return asksToStopPod(condition) || slices.ContainsFunc(conditionsNeedingAction, func(c metav1.Condition) bool {
+	return asksToStopPod(condition) || SettingsNeedAction(condition) || slices.ContainsFunc(conditionsNeedingAction, func(c metav1.Condition) bool {
 		return c.Type == condition.Type && c.Status == condition.Status && (c.Reason == "" || c.Reason == condition.Reason)
 	})
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -50,7 +50,7 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	strategy, _ := inplace.StrategyOf(owner)
 	machine := StoppedMachine(tree, condition)
 	// Hosts get new certificates in place without a strategy.
-	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && keys.Value(owner, inplace.StrategyAnnotation) == ""
+	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && effective.Of(owner).UpdateStrategy.Value == ""
 	switch {
 	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
 		return false

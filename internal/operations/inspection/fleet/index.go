@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -127,6 +128,11 @@ func (x *index) ofCluster(cluster client.ObjectKey) (all []*unstructured.Unstruc
 	for key := range x.byKind[windows.PolicyKind.GroupKind()] {
 		if key.namespace == cluster.Namespace {
 			add(key)
+		}
+	}
+	for key := range x.byParent[objectKey{clusterKind, cluster.Namespace, ""}] {
+		if key.kind == settings.Kind.GroupKind() { // it has no clusterName
+			all = append(all, x.get(key))
 		}
 	}
 	return all

@@ -121,8 +121,7 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	case cause.Condition.Reason == diagnosis.ControllersStoppedReason:
 		return []Suggestion{advice("bring the controllers back:"), {Text: a.Tree.StartControllers, Command: true}}
 	case cause.Condition.Type == configv1.SettingsAppliedCondition:
-		return []Suggestion{advice("correct the settings that the cause names:"),
-			run("kubectl get clustersettings%s -o yaml", operations.NamespaceFlag(cause.GetNamespace()))}
+		return a.forSettings(cause)
 	case cause.Condition.Type == configv1.ProgramsAvailableCondition:
 		return []Suggestion{advice("the machines continue when the programs exist; for a network without their sources, see docs/guides/air-gap.md")}
 	case cause.Condition.Type == podadmission.Condition:

@@ -91,7 +91,7 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 			e.Notes = append(e.Notes, saved.Message)
 		}
 	}
-	e.Notes = append(e.Notes, AddonNotes(start)...)
+	e.Notes = slices.Concat(e.Notes, AddonNotes(start), diagnosis.SettingNotes(a.Tree, start))
 	e.Notes = append(e.Notes, diagnosis.RepairNotes(a.Tree, start)...)
 	for part := &e; part != nil; part = part.Child {
 		e.Commands = append(e.Commands, commandsIn(part.Next)...)

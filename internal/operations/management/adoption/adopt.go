@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -126,7 +127,7 @@ func (o Options) keepBehavior(ctx context.Context) error {
 	for _, cluster := range clusters {
 		object := plan.IntentFor(settings.Kind, &metav1.ObjectMeta{Namespace: cluster.GetNamespace(), Name: "cluster-api"})
 		object.Object["spec"] = map[string]any{
-			"clusterSelector": map[string]any{}, settings.Behavior: settings.LikeClusterAPI, "rollout": map[string]any{"maxChangingClusters": "100%"},
+			"clusterSelector": map[string]any{}, effective.Behavior: effective.LikeClusterAPI, "rollout": map[string]any{"maxChangingClusters": "100%"},
 		}
 		if err == nil && !done[object.GetNamespace()] {
 			done[object.GetNamespace()], err = true, client.IgnoreAlreadyExists(o.Client.Create(ctx, object))

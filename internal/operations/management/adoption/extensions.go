@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // inspectExtensions reports the extensions that Slipway treats differently. The forecast misses that, because it has no changes of users.
@@ -29,7 +29,7 @@ func (o Options) inspectExtensions(ctx context.Context, report *Report) error {
 		}
 		if slices.ContainsFunc(config.Status.Handlers, func(h runtimev1.ExtensionHandler) bool { return h.RequestHook.Hook == string(hooks.UpdateMachine) }) {
 			report.Warnings = append(report.Warnings, fmt.Sprintf("%s updates Machines in place. Slipway uses it where ClusterSettings have behavior: %s, "+
-				"which this command sets only in the namespaces that have Clusters now", referenceOf(object), settings.LikeClusterAPI))
+				"which this command sets only in the namespaces that have Clusters now", referenceOf(object), effective.LikeClusterAPI))
 		}
 		if slices.ContainsFunc(report.Providers, sendsV1Beta1) && slices.ContainsFunc(config.Status.Handlers, getsCluster) {
 			report.Warnings = append(report.Warnings, fmt.Sprintf("%s gets Clusters in v1beta1, and Slipway sends v1beta2, in which it may not find the class "+

@@ -10,8 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/slipway-project/slipway/internal/model/addons/registries"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
 // reference is a field of a spec that names another object.
@@ -50,7 +49,7 @@ func referencesOf(o *object) []reference {
 	}
 	visit("spec", o.Object["spec"])
 	if is(o, clusterKind) {
-		visit("secret", keys.Value(o, registries.Annotation))
+		visit("secret", effective.Of(o).RegistriesSecret.Value)
 	}
 	return found
 }

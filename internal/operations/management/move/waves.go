@@ -57,8 +57,8 @@ func patchesInWaves(o *object) bool {
 
 // holdsNextWave reports whether Clusters of a policy wait for the upgrade or the health of another one.
 func holdsNextWave(o *object) bool {
-	if is(o, settings.Kind) {
-		return hasAnnotation(o, waves.RecordAnnotation)
+	if (is(o, settings.Kind) || is(o, windows.PolicyKind)) && hasAnnotation(o, waves.RecordAnnotation) {
+		return true
 	}
 	patches := objectsAt(o.Object, "status", "patches")
 	return is(o, windows.PolicyKind) && len(patches) > 1 && (patches[0]["reason"] == "Upgrading" || patches[0]["reason"] == "ClusterNotHealthy")

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/pools/hosts"
@@ -25,7 +25,7 @@ var seriesImage = regexp.MustCompile(`^slipway\.dev/[-a-z]+:v\d+(\.\d+)?$`)
 // policies are switched off.
 func needsSeriesImages(s *Snapshot) bool {
 	return s.Cluster != nil && s.Container.Value.Labels[addons.SeriesLabel] == "" &&
-		(addons.Managed(s.Cluster) || keys.Value(s.Cluster, addons.PoliciesAnnotation) != "")
+		(addons.Managed(s.Cluster) || effective.Of(s.Cluster).NetworkPolicies.IsSet())
 }
 
 // observePeer finds a control plane with images that a node needs before its bootstrap. No registry has them, and the engine need not.

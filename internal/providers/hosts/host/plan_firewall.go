@@ -60,6 +60,18 @@ func rules(s Snapshot) protocol.Firewall {
 	return wanted
 }
 
+// portsAreClosed keeps the last answer while the host has the rules for other nodes, because it reports only their digest.
+func portsAreClosed(s Snapshot) bool {
+	facts := s.Inspection.Facts
+	switch {
+	case s.Inspection.Problem == nil && facts.Admitted == nil:
+		return false
+	case s.Inspection.Problem == nil && s.Cluster != nil && s.Machine != nil && facts.RulesDigest == rules(s).Digest():
+		return rules(s).Close
+	}
+	return s.Host.Status.InternalPortsClosed
+}
+
 // trafficFindings are about firewalls, on the host and in the network.
 func trafficFindings(s Snapshot) []hostsv1.Finding {
 	var pods []netip.Prefix

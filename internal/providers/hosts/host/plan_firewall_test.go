@@ -9,12 +9,13 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
 func TestRulesFollowTheCluster(t *testing.T) {
 	closed := func(s *Snapshot) {
-		s.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: hosts.ClosePortsSetting + "=true a"}
+		s.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: effective.ClosePorts + "=true a"}
 	}
 	for name, test := range map[string]struct {
 		change func(*Snapshot, *hosts.Facts)
@@ -43,6 +44,20 @@ func TestRulesFollowTheCluster(t *testing.T) {
 		test.change(&s, &s.Inspection.Facts)
 		if due, got := rulesAreDue(s), fmt.Sprint(rules(s).Nodes); due != (test.want != "") || due && got != test.want {
 			t.Errorf("%s: got %t, %s", name, due, got)
+		}
+	}
+}
+
+func TestClosedPortsAreReportedWhenTheHostHasTheRules(t *testing.T) {
+	s := Snapshot{Host: &hostsv1.Host{}, Machine: &hostsv1.HostMachine{}, Cluster: &clusterv1.Cluster{}, Nodes: []string{"10.0.0.1"}}
+	s.Inspection.Facts.Admitted = s.Nodes
+	for _, closes := range []bool{true, false} {
+		s.Inspection.Facts.RulesDigest = rules(s).Digest()
+		s.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: fmt.Sprint(effective.ClosePorts, "=", closes, " a")}
+		before := portsAreClosed(s)
+		s.Inspection.Facts.RulesDigest = rules(s).Digest()
+		if s.Host.Status.InternalPortsClosed = portsAreClosed(s); before == closes || s.Host.Status.InternalPortsClosed != closes {
+			t.Errorf("for %t, the Host reports %t before its rules and %t with them", closes, before, s.Host.Status.InternalPortsClosed)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func stateOf(s Snapshot, found []hostsv1.Finding) hostsv1.HostState {
 func status(s Snapshot, found []hostsv1.Finding, outcome plan.Outcome) hostsv1.HostStatus {
 	next := hostsv1.HostStatus{
 		State: stateOf(s, found), System: hosts.SystemOf(s.Host, s.Inspection.Facts), Findings: found,
-		AdmittedNodes: s.Inspection.Facts.Admitted, Checked: s.Host.Annotations[hostsv1.CheckAnnotation],
+		AdmittedNodes: s.Inspection.Facts.Admitted, InternalPortsClosed: portsAreClosed(s), Checked: s.Host.Annotations[hostsv1.CheckAnnotation],
 	}
 	reachable := conditions.True(hostsv1.ReachableCondition, "Reachable", "")
 	if problem := s.Inspection.Problem; problem != nil {

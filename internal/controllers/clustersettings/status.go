@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clustersettings
+
+import (
+	"errors"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/losses"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
+)
+
+func status(s Snapshot, p progress, outcome plan.Outcome) configv1.ClusterSettingsStatus {
+	applied := conditions.False(configv1.SettingsAppliedCondition, outcome.Reason, outcome.Message)
+	remarks := plan.JoinFirst(p.remarks(func(r settings.Remark) bool { return r.State != settings.Pending }), 3, "; ")
+	switch {
+	case applied.Reason == configv1.NoClustersReason: // people wait for the condition before they remove annotations
+		applied.Message = strings.TrimSuffix("no Cluster of this namespace matches clusterName, className and clusterSelector; "+remarks, "; ")
+	case outcome.Kind == plan.Converged:
+		applied = conditions.True(applied.Type, applied.Reason, remarks)
+	case s.LastFailure != nil:
+		applied.Message += ": " + s.LastFailure.Message
+	}
+	var selected int32
+	for _, cluster := range s.Clusters {
+		if settings.Removed(s.Settings) != "" || settings.Selects(s.Settings, cluster.Cluster) {
+			selected++
+		}
+	}
+	return configv1.ClusterSettingsStatus{
+		Conditions:         conditions.Update(s.Settings.Status.Conditions, s.Settings.Generation, s.Now, applied),
+		ObservedGeneration: s.Settings.Generation, Clusters: &selected,
+	}
+}
+
+func (p progress) remarks(matches func(settings.Remark) bool) (texts []string) {
+	for _, m := range p.members {
+		for _, remark := range m.remarks {
+			if matches(remark) {
+				texts = append(texts, "Cluster "+m.Name+": "+remark.Text)
+			}
+		}
+	}
+	return texts
+}
+
+// warning names the losses of a removal at its start, because a GitOps tool shows no plan.
+func (p progress) warning() plan.Warning {
+	var lost []string
+	for _, m := range p.members {
+		if m.removes && m.Refusal == nil {
+			unread := func() ([]corev1.Service, error) { return nil, errors.ErrUnsupported }
+			lost = append(lost, losses.Sentences(losses.OfSettings(m, m.Wanted.On(m.Cluster.Cluster), unread))...)
+		}
+	}
+	if len(lost) == 0 {
+		return p.Warning
+	}
+	return plan.Warning{Reason: "SettingsRemoved", Message: plan.JoinFirst(lost, 3, " ") + " To prevent that, apply the earlier settings."}
+}
