@@ -21,7 +21,7 @@ metadata:
 spec:
   topology:
     classRef:
-      name: slipway-hosts-v1
+      name: slipway-hosts-v2
     version: v1.37.3
     controlPlane:
       replicas: 3
