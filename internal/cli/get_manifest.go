@@ -14,10 +14,12 @@ import (
 func (t *tool) getManifestCommand() *cobra.Command {
 	var flags targetFlags
 	var output format
+	var withSettings bool
 	command := &cobra.Command{
 		Use: "manifest CLUSTER", Aliases: []string{"manifests"}, Short: "Print the objects of a cluster as a file to edit and apply",
 		Long: `Print the objects that define a cluster, without their status and the records of controllers. With a class, that
 is the Cluster. Without one, its infrastructure, control plane, workers, templates and health checks follow.
+A note names the ClusterSettings that apply to the Cluster, and --settings includes them.
 
 The manifest has no Secrets and no Machines, so it is no backup. It does have the values of variables and
 the files of machines, which can be passwords. Get a new one for each change: an old one also has the old
@@ -28,16 +30,17 @@ version and the old numbers of machines.`,
   slipway apply -f demo.yaml`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			return t.getManifest(command.Context(), flags, arguments[0], output)
+			return t.getManifest(command.Context(), flags, arguments[0], output, withSettings)
 		},
 		ValidArgsFunction: t.completeClusters(&flags),
 	}
 	flags.addFlags(command)
 	output.addFlag(command)
+	command.Flags().BoolVar(&withSettings, "settings", false, "include the ClusterSettings that apply to the Cluster, which may also select others")
 	return command
 }
 
-func (t *tool) getManifest(ctx context.Context, flags targetFlags, name string, output format) error {
+func (t *tool) getManifest(ctx context.Context, flags targetFlags, name string, output format, withSettings bool) error {
 	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
 	if err != nil {
 		return err
@@ -49,9 +52,24 @@ func (t *tool) getManifest(ctx context.Context, flags targetFlags, name string, 
 	if tree.Cluster == nil {
 		return clusterNotFound(cluster.Namespace, name, nil)
 	}
-	objects, err := listing.Manifest(tree, clustertree.NewTemplateReader(ctx, m.client, cluster.Namespace))
+	read := clustertree.NewTemplateReader(ctx, m.client, cluster.Namespace)
+	objects, err := listing.Manifest(tree, read)
 	if err != nil {
 		return err
+	}
+	notes, err := listing.SettingsNotes(ctx, m.client, tree, withSettings)
+	if err != nil {
+		return err
+	}
+	if withSettings {
+		first, err := listing.Settings(tree, read)
+		if err != nil {
+			return err
+		}
+		objects = append(first, objects...)
+	}
+	for _, note := range notes {
+		t.printNote("%s", note)
 	}
 	return printObjects(t.out, output, objects)
 }

@@ -5,6 +5,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations/changes"
@@ -59,7 +61,18 @@ func testGetManifest(c commandLine) {
 	patch(&clusterv1.Cluster{}, "edited", `{"annotations":{"slipway.dev/rotate-authorities":"1","example.com/note":"mine"}}`)
 	c.expect("get manifest edited", 0, "\nkind: KubeadmControlPlane\n", "\nkind: MachineDeployment\n", "\nkind: DevMachineTemplate\n", "note: mine",
 		"!rotate-authorities", "!resourceVersion", "!uid", "!\nstatus")
-	_, text := c.run("get manifest edited")
+	c.expect("get manifest edited --settings", 0, "!Note", "!ClusterSettings")
+	const settings = "---\n{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: %s, annotations: {%s}}, spec: {%s, addons: []}}\n"
+	applyManifests(c.T, c.m, c.file(strings.ReplaceAll(fmt.Sprintf(settings, "own", "slipway.dev/open-wave: edited@1", "clusterName: edited")+
+		fmt.Sprintf(settings, "all", "", "clusterSelector: {}")+fmt.Sprintf(settings, "foreign", "", "clusterName: second")+
+		fmt.Sprintf(settings, "removed", "slipway.dev/resets: gone", "clusterSelector: {}")+
+		"---\n{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {name: second}, spec: {controlPlaneRef: {apiGroup: a.b, kind: C, name: d}}}",
+		"{name:", "{namespace: default, name:")))
+	c.expect("get manifest edited", 0, "Note: the manifest lacks the ClusterSettings that apply to this Cluster: all, own. To", "!kind: ClusterSettings")
+	c.expect("get manifest edited --settings", 0, "name: own", "name: all", "addons: []", "Note: ClusterSettings all also select Cluster second,",
+		"!own also", "!foreign", "!removed", "!open-wave", "!lacks")
+	_, text := c.run("get manifest edited --settings")
+	text, _, _ = strings.Cut(text, "Note:") // standard error follows
 	writes, _, err := changes.ReadManifest("manifest", []byte(text))
 	c.succeeds(errors.Join(err, changes.CheckObjects("manifest", writes)))
 	for _, write := range writes {
@@ -72,6 +85,8 @@ func testGetManifest(c commandLine) {
 	c.expect("get manifest edited", 0, "!kind: MachineDeployment", "!kind: KubeadmConfigTemplate")
 	patch(&clusterv1.Cluster{}, "edited", `{"annotations":{"slipway.dev/move":"{}"}}`)
 	c.expect("get manifest edited", 1, "is moving")
+	c.succeeds(c.m.client.Delete(c.Context(), &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "second"}}))
+	c.succeeds(removeAll(c.Context(), c.m.client, configv1.GroupVersion.WithKind(configv1.ClusterSettingsKind)))
 }
 
 func testGetLists(c commandLine) {

@@ -3,20 +3,25 @@
 package listing
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/protection"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -49,6 +54,53 @@ func Manifest(tree clustertree.Tree, read clustertree.TemplateReader) ([]*unstru
 		}
 	}
 	return e.objects, nil
+}
+
+// Settings returns the ClusterSettings that select a Cluster, as in Manifest. The objects with which controllers reset values select none.
+func Settings(tree clustertree.Tree, read clustertree.TemplateReader) ([]*unstructured.Unstructured, error) {
+	e := exporter{read: read, seen: map[string]bool{}}
+	for _, object := range settings.Selecting(tree.Settings, tree.Cluster) {
+		if err := e.add(settings.Kind.GroupKind(), object.Name); err != nil {
+			return nil, err
+		}
+	}
+	return e.objects, nil
+}
+
+// SettingsNotes name the settings that a manifest lacks or, if it includes them, the other Clusters that an edit would change.
+func SettingsNotes(ctx context.Context, c client.Reader, tree clustertree.Tree, included bool) (notes []string, _ error) {
+	own := settings.Selecting(tree.Settings, tree.Cluster)
+	switch {
+	case tree.SettingsHidden && included:
+		return nil, fmt.Errorf("you may not list ClusterSettings in namespace %s, or the management cluster has no such kind; omit --settings",
+			tree.Cluster.Namespace)
+	case tree.SettingsHidden && settings.HasRecord(tree.Cluster):
+		return []string{"you may not list ClusterSettings, so the manifest may lack some that apply to this Cluster."}, nil
+	case len(own) == 0:
+		return nil, nil
+	case !included:
+		var names []string
+		for _, object := range own {
+			names = append(names, object.Name)
+		}
+		return []string{"the manifest lacks the ClusterSettings that apply to this Cluster: " + strings.Join(names, ", ") + ". To include them, add --settings."}, nil
+	}
+	clusters := &clusterv1.ClusterList{}
+	if err := c.List(ctx, clusters, client.InNamespace(tree.Cluster.Namespace)); err != nil {
+		return nil, fmt.Errorf("list Clusters: %w", err)
+	}
+	for _, object := range own {
+		var others []string
+		for i := range clusters.Items {
+			if other := &clusters.Items[i]; other.Name != tree.Cluster.Name && settings.Selects(object, other) {
+				others = append(others, other.Name)
+			}
+		}
+		if len(others) > 0 {
+			notes = append(notes, fmt.Sprintf("ClusterSettings %s also select Cluster %s, so an edit applies there too.", object.Name, plan.JoinFirst(others, 5, ", ")))
+		}
+	}
+	return notes, nil
 }
 
 type exporter struct {
