@@ -41,6 +41,7 @@ const defaultPlanTimeout = 2 * time.Minute
 
 func (t *tool) planCommand() *cobra.Command {
 	var flags planFlags
+	var base []string
 	command := &cobra.Command{
 		Use:   "plan -f FILE...",
 		Short: "Show the effects of applying files, without applying them",
@@ -55,12 +56,18 @@ start. Nothing is written. Secrets are not read, except kubeconfigs, to connect 
 manifests of ClusterResourceSets, stored revisions of classes, and the approved changes of running updates in place.
 The plan does not show durations, or the work of infrastructure providers.
 Machines on Hosts get the real Hosts, so the plan shows if there are too few.
-For Helm charts it reads their Secrets, fetches and renders them, and shows their waves and the changed objects.`,
+For Helm charts it reads their Secrets, fetches and renders them, and shows their waves and the changed objects.
+
+With --base, it plans the step from earlier files to these, as Flux or Argo CD take it: objects and fields that
+only the earlier files have are deleted, and the files take their fields from any other owner.`,
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
   # in a pipeline: exit code 3 if the change would be blocked
   slipway plan -f upgrade.yaml --fail-if-blocked
+
+  # in a review: also the losses of the objects that a commit removes
+  slipway plan -R -f clusters --base ../main/clusters
 
   # the next steps of the controllers, without any change
   slipway plan cluster demo`,
@@ -69,10 +76,14 @@ For Helm charts it reads their Secrets, fetches and renders them, and shows thei
 			if flags.hasNoFiles() {
 				return operations.UsageErrorf("slipway plan needs a file (-f FILE) or a cluster (slipway plan cluster NAME)")
 			}
+			if command.Flags().Changed("base") {
+				return t.planCommit(command.Context(), command.InOrStdin(), flags, base)
+			}
 			return t.planFiles(command.Context(), command.InOrStdin(), flags)
 		},
 	}
 	flags.addFlags(command, "timeout")
+	command.Flags().StringSliceVar(&base, "base", nil, "earlier files or folders, read like -f or -k; objects and fields that only they have are deleted")
 	command.AddCommand(t.planClusterCommand())
 	return command
 }
@@ -110,6 +121,27 @@ func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) err
 		t.printNote("the files change fields that a command has set. slipway apply does that; kubectl apply --server-side needs --force-conflicts.")
 	}
 	return t.showForecast(proposal.Forecast, flags)
+}
+
+func (t *tool) planCommit(ctx context.Context, in io.Reader, flags planFlags, base []string) error {
+	if len(base) == 0 {
+		return operations.UsageErrorf("--base needs a file or a folder")
+	} else if flags.pruneFields {
+		return operations.UsageErrorf("--prune-fields is for slipway apply, and --base for tools that prune; use only one of them")
+	}
+	before, after, remarks, err := flags.readWithBase(in, base)
+	if err != nil {
+		return err
+	}
+	m, err := t.connectForFiles(ctx, flags.target, after)
+	if err != nil {
+		return err
+	}
+	forecast, err := t.newPlanner(m, flags).PlanCommit(ctx, before, after, remarks...)
+	if err != nil {
+		return err
+	}
+	return t.showForecast(forecast, flags)
 }
 
 func (t *tool) connectForFiles(ctx context.Context, flags targetFlags, objects []changes.Write) (*managementCluster, error) {

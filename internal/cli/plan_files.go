@@ -27,6 +27,8 @@ type fileFlags struct {
 	files         []string
 	recursive     bool
 	kustomization string
+	// mayBeEmpty accepts files without any object.
+	mayBeEmpty bool
 }
 
 func (f *fileFlags) addFileFlags(flags *pflag.FlagSet) {
@@ -38,6 +40,40 @@ func (f *fileFlags) addFileFlags(flags *pflag.FlagSet) {
 func (f fileFlags) hasNoFiles() bool { return len(f.files) == 0 && f.kustomization == "" }
 
 func (f fileFlags) read(in io.Reader) ([]changes.Write, []string, error) {
+	all, remarks, err := f.readSome(in)
+	if f.mayBeEmpty && errors.Is(err, changes.ErrNoObjects) {
+		return nil, nil, nil
+	}
+	return all, remarks, err
+}
+
+// readWithBase reads the files, and the earlier ones in the same way. One of the two may be empty.
+func (f fileFlags) readWithBase(in io.Reader, base []string) (before, after []changes.Write, remarks []string, err error) {
+	earlier := f
+	switch {
+	case f.kustomization == "":
+		earlier.files = base
+	case len(base) > 1:
+		return nil, nil, nil, operations.UsageErrorf("with -k, --base takes one folder with a kustomization.yaml")
+	default:
+		earlier.kustomization = base[0]
+	}
+	if slices.Contains(base, "-") && slices.Contains(f.files, "-") {
+		return nil, nil, nil, operations.UsageErrorf("only one of -f and --base can read standard input")
+	}
+	earlier.mayBeEmpty = true
+	if before, _, err = earlier.read(in); err != nil {
+		return nil, nil, nil, fmt.Errorf("--base: %w", err)
+	}
+	if len(before) == 0 {
+		remarks = []string{"The base has no objects, so nothing is pruned. Folders below it are read only with -R."}
+	}
+	f.mayBeEmpty = len(before) > 0
+	after, more, err := f.read(in)
+	return before, after, append(remarks, more...), err
+}
+
+func (f fileFlags) readSome(in io.Reader) ([]changes.Write, []string, error) {
 	if f.kustomization != "" && (len(f.files) > 0 || f.recursive) {
 		return nil, nil, operations.UsageErrorf("-k takes the place of -f and -R; omit them")
 	} else if f.kustomization != "" {

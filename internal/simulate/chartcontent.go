@@ -5,9 +5,13 @@ package simulate
 import (
 	"context"
 	"fmt"
+	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
@@ -21,12 +25,14 @@ type contentReader struct {
 	CopyResult
 	source client.Reader
 	known  map[string]*unstructured.Unstructured
+	// pruned has display names.
+	pruned sets.Set[string]
 	// failed is set by an error that the controllers, with their rights, may not have.
 	failed bool
 }
 
-func newContentReader(store *apistore.Store, options ForecastOptions) *contentReader {
-	r := &contentReader{Store: store, source: options.Source.Reader, known: map[string]*unstructured.Unstructured{}}
+func newContentReader(store *apistore.Store, options ForecastOptions, pruned sets.Set[string]) *contentReader {
+	r := &contentReader{Store: store, source: options.Source.Reader, known: map[string]*unstructured.Unstructured{}, pruned: pruned}
 	for _, run := range options.DryRuns {
 		r.known[displayName(run.After.GetKind(), client.ObjectKeyFromObject(run.After))] = run.After
 	}
@@ -39,6 +45,9 @@ func (r *contentReader) Get(ctx context.Context, key client.ObjectKey, into clie
 		return r.Store.Get(ctx, key, into, options...)
 	}
 	name := displayName(kind.Kind, key)
+	if r.pruned.Has(name) {
+		return apierrors.NewNotFound(schema.GroupResource{Resource: strings.ToLower(kind.Kind) + "s"}, key.Name)
+	}
 	if r.known[name] == nil {
 		object := &unstructured.Unstructured{}
 		object.SetGroupVersionKind(kind)

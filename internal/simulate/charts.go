@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -50,7 +51,7 @@ type ChartForecast struct {
 	Stopped   string `json:"stopped,omitempty"`
 	StoppedIn int    `json:"stoppedInWave,omitempty"`
 	Waiting   string `json:"waiting,omitempty"`
-	// Written is true if the chart or its content is among the applied objects. Otherwise only changed Clusters are included.
+	// Written is true if the chart or its content is applied or pruned. Otherwise only changed Clusters are included.
 	Written bool `json:"-"`
 }
 
@@ -73,7 +74,7 @@ func (s *Simulator) forecastCharts(ctx context.Context, options ForecastOptions,
 		into.Notes = append(into.Notes, "This plan leaves out Helm charts: another provider manages them, or you may not list their objects.")
 		return nil
 	}
-	run := &chartRun{Simulator: s, question: options, content: newContentReader(s.Store, options), touched: sets.New(ofClasses...)}
+	run := &chartRun{Simulator: s, question: options, content: newContentReader(s.Store, options, s.pruned.names), touched: sets.New(ofClasses...)}
 	for _, dryRun := range slices.DeleteFunc(slices.Clone(options.DryRuns), isUnchanged) {
 		key := client.ObjectKeyFromObject(dryRun.After)
 		if dryRun.After.GetKind() != clusterv1.ClusterKind {
@@ -105,7 +106,9 @@ func (s *Simulator) forecastCharts(ctx context.Context, options ForecastOptions,
 
 func (r *chartRun) forecast(ctx context.Context, chart *helmv1.HelmChartProxy) (ChartForecast, error) {
 	key := client.ObjectKeyFromObject(chart)
-	result := ChartForecast{Chart: key.String(), Written: slices.ContainsFunc(r.question.DryRuns, func(run DryRunResult) bool { return isPartOf(chart, run) })}
+	result := ChartForecast{Chart: key.String()}
+	result.Written = slices.ContainsFunc(r.question.DryRuns, func(run DryRunResult) bool { return isPartOf(chart, run.After) }) ||
+		slices.ContainsFunc(r.pruned.objects, func(object *unstructured.Unstructured) bool { return isPartOf(chart, object) })
 	r.prepare(ctx, chart, result.Written)
 	stepper := r.question.Charts.Controller(engine.StepperOptions{
 		Scheme: r.options.Scheme, Cache: r.Store, APIReader: r.content, Writer: r.Store, Now: r.Now, OmitText: true, IgnoreSteps: true,
@@ -129,6 +132,8 @@ func (r *chartRun) forecast(ctx context.Context, chart *helmv1.HelmChartProxy) (
 			return !r.touched.Has(step.cluster()) || step.before != nil && step.after != nil && step.before.Spec.Values == step.after.Spec.Values
 		})
 	}
+	// The loss of a Cluster includes its releases.
+	steps = slices.DeleteFunc(steps, func(step *releaseStep) bool { return r.pruned.clusters.Has(step.cluster()) })
 	r.describe(ctx, chart, steps)
 	result.add(steps, waves.Limited(chart) && result.Written)
 	r.warnOfRemovals(chart, steps)
@@ -136,15 +141,15 @@ func (r *chartRun) forecast(ctx context.Context, chart *helmv1.HelmChartProxy) (
 	return result, err
 }
 
-// isPartOf reports whether an applied object is a chart, its archive or its values.
-func isPartOf(chart *helmv1.HelmChartProxy, run DryRunResult) bool {
+// isPartOf reports whether an object is a chart, its archive or its values.
+func isPartOf(chart *helmv1.HelmChartProxy, object *unstructured.Unstructured) bool {
 	parts := append([]helmv1.ContentReference{{Kind: helmv1.HelmChartProxyKind, Name: chart.Name}}, chart.Spec.ValuesFrom...)
 	if chart.Spec.Archive != nil {
 		parts = append(parts, *chart.Spec.Archive)
 	}
-	return run.After.GetNamespace() == chart.Namespace &&
+	return object.GetNamespace() == chart.Namespace &&
 		slices.ContainsFunc(parts, func(part helmv1.ContentReference) bool {
-			return part.Kind == run.After.GetKind() && part.Name == run.After.GetName()
+			return part.Kind == object.GetKind() && part.Name == object.GetName()
 		})
 }
 
@@ -156,7 +161,7 @@ func (r *chartRun) prepare(ctx context.Context, chart *helmv1.HelmChartProxy, wr
 	if _, known := charts.ResolvedOf(chart); !written {
 		delete(metadata.Annotations, waves.MaxChangingAnnotation)
 		delete(metadata.Annotations, waves.FirstAnnotation)
-	} else if !known { // the rendering reports the errors
+	} else if !known && chart.DeletionTimestamp == nil { // the rendering reports the errors
 		if source, err := charts.NewSource(chart.Namespace, chart.Spec.ReleaseSettings, r.content.getter(ctx)); err == nil {
 			if answer, err := r.question.Charts.Helm.Resolve(ctx, source); err == nil {
 				metav1.SetMetaDataAnnotation(&metadata, helmv1.ResolvedAnnotation, records.Encode(charts.NewResolved(chart, answer)))

@@ -76,13 +76,13 @@ type ClassForecast struct {
 const topologyController = "topology"
 
 // AffectedClasses returns the existing classes that dry runs change, directly or by a template. Unchanged objects count only if
-// all are unchanged, because files often contain a class beside the Cluster that they change.
-func AffectedClasses(ctx context.Context, reader client.Reader, dryRuns []DryRunResult) ([]types.NamespacedName, error) {
+// all are unchanged and none is deleted, because files often contain a class beside the Cluster that they change.
+func AffectedClasses(ctx context.Context, reader client.Reader, dryRuns []DryRunResult, deletions ...Deletion) ([]types.NamespacedName, error) {
 	classes := &clusterv1.ClusterClassList{}
 	if err := reader.List(ctx, classes); err != nil {
 		return nil, fmt.Errorf("list ClusterClasses: %w", err)
 	}
-	if changed := slices.DeleteFunc(slices.Clone(dryRuns), isUnchanged); len(changed) > 0 {
+	if changed := slices.DeleteFunc(slices.Clone(dryRuns), isUnchanged); len(changed)+len(deletions) > 0 {
 		dryRuns = changed
 	}
 	var affected []types.NamespacedName
@@ -128,33 +128,16 @@ func ForecastClasses(ctx context.Context, options ForecastOptions, classes []typ
 func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, clusters []types.NamespacedName) (ClassForecast, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(forecastGCPercent))
 	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}, Mistakes: classMistakes(options.DryRuns), details: options.Details}
-	namespaces := map[string]bool{}
-	for _, key := range append(slices.Clone(classes), clusters...) {
-		namespaces[key.Namespace] = true
-	}
 	visible := visibilityFor(ctx, options)
 	for _, dryRun := range options.DryRuns {
 		forecast.Changes = append(forecast.Changes, visible.diff(dryRun.Before, dryRun.After))
-		if dryRun.After.GetKind() == settings.Kind.Kind {
-			namespaces[dryRun.After.GetNamespace()] = true
-		}
 	}
-	options.Source.Namespaces = slices.Sorted(maps.Keys(namespaces))
-	crds, err := ReadCRDs(ctx, options.Source.Reader, nil)
-	if err == nil {
-		err = useNamedVersions(ctx, options, crds)
-	}
-	if err != nil {
-		return forecast, err
-	}
-	simulator, err := New(Options{Scheme: options.Scheme, CRDs: crds, Start: options.Start, Controllers: options.Controllers})
+	options.Source.Namespaces = options.namespacesWith(slices.Concat(classes, clusters))
+	simulator, err := newForClasses(ctx, options)
 	if err != nil {
 		return forecast, err
 	}
 	simulator.visible = visible
-	if err := simulator.copyForClasses(ctx, options.Source); err != nil {
-		return forecast, fmt.Errorf("copy the management cluster: %w", err)
-	}
 	var newClusters []*unstructured.Unstructured // they belong to no wave
 	for _, dryRun := range options.DryRuns {
 		if dryRun.Before == nil && dryRun.After.GetKind() == clusterv1.ClusterKind {
@@ -163,6 +146,10 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 			simulator.Store.AcceptDryRun(dryRun.After)
 		}
 	}
+	if err := simulator.prune(ctx, options.Deletions); err != nil {
+		return forecast, err
+	}
+	clusters = simulator.finishDeletions(clusters)
 	simulator.addSettingChanges(ctx, &forecast.rest, options)
 	if err := simulator.settleSettings(ctx, &forecast); err != nil {
 		return forecast, err
@@ -171,14 +158,8 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	if err != nil {
 		return forecast, err
 	}
-	for _, class := range classes {
-		rollout, err := simulator.forecastRollout(ctx, class)
-		if err != nil {
-			return forecast, err
-		}
-		if rollout != nil {
-			forecast.Rollouts = append(forecast.Rollouts, *rollout)
-		}
+	if forecast.Rollouts, err = simulator.forecastRollouts(ctx, classes); err != nil {
+		return forecast, err
 	}
 	for _, cluster := range newClusters {
 		simulator.Store.AcceptDryRun(cluster)
@@ -207,8 +188,62 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	}
 	forecast.rest.addSettings(ctx, options)
 	simulator.addSettingRemarks(&forecast.rest, options.DryRuns)
+	if err := simulator.addDeletions(ctx, &forecast.rest, options.Source); err != nil {
+		return forecast, err
+	}
+	forecast.Changes = append(forecast.Changes, forecast.rest.Changes...)
 	err = simulator.forecastCharts(ctx, options, clusters, &forecast.rest)
 	return forecast, err
+}
+
+// namespacesWith returns the namespaces of some objects, of the applied settings, and of the deletions.
+func (o ForecastOptions) namespacesWith(objects []types.NamespacedName) []string {
+	namespaces := map[string]bool{}
+	for _, key := range objects {
+		namespaces[key.Namespace] = true
+	}
+	for _, dryRun := range o.DryRuns {
+		if dryRun.After.GetKind() == settings.Kind.Kind {
+			namespaces[dryRun.After.GetNamespace()] = true
+		}
+	}
+	for _, deletion := range o.Deletions {
+		namespaces[deletion.Namespace()] = true
+	}
+	delete(namespaces, "")
+	return slices.Sorted(maps.Keys(namespaces))
+}
+
+// newForClasses returns a simulator with a copy of the management cluster.
+func newForClasses(ctx context.Context, options ForecastOptions) (*Simulator, error) {
+	crds, err := ReadCRDs(ctx, options.Source.Reader, options.prunedKinds())
+	if err == nil {
+		err = useNamedVersions(ctx, options, crds)
+	}
+	if err != nil {
+		return nil, err
+	}
+	simulator, err := New(Options{Scheme: options.Scheme, CRDs: crds, Start: options.Start, Controllers: options.Controllers})
+	if err != nil {
+		return nil, err
+	}
+	if err := simulator.copyForClasses(ctx, options.Source); err != nil {
+		return nil, fmt.Errorf("copy the management cluster: %w", err)
+	}
+	return simulator, nil
+}
+
+func (s *Simulator) forecastRollouts(ctx context.Context, classes []types.NamespacedName) (rollouts []ClassRollout, _ error) {
+	for _, class := range classes {
+		rollout, err := s.forecastRollout(ctx, class)
+		if err != nil {
+			return nil, err
+		}
+		if rollout != nil {
+			rollouts = append(rollouts, *rollout)
+		}
+	}
+	return rollouts, nil
 }
 
 // Whole returns the forecast that contains this one.

@@ -16,8 +16,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
-var classGroupKind = schema.GroupKind{Group: clusterGroup, Kind: "ClusterClass"}
-
 // A group that replaces the others together with an upgrade gets its machines once, and the others stay until it exists.
 func TestGroupAddedWithUpgrade(t *testing.T) {
 	s := topologySimulator(t)

@@ -132,8 +132,8 @@ func (s *Simulator) copyManagementObjects(ctx context.Context, source Source, cr
 			s.Notes = append(s.Notes, "You may not list MaintenancePolicies, so this plan ignores maintenance windows.")
 		} else if crd.Spec.Group == settings.Kind.Group && apierrors.IsForbidden(err) {
 			s.ignoreSettings()
-		} else if crd.Spec.Group == volumetasks.PolicyKind.Group && apierrors.IsForbidden(err) {
-			continue // the records of Machines have their effect
+		} else if (crd.Spec.Group == volumetasks.PolicyKind.Group || crd.Spec.Group == snapshotPolicyKind.Group) && apierrors.IsForbidden(err) {
+			continue // the records of Machines and Clusters have their effect
 		} else if err != nil {
 			return err
 		}

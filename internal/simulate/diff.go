@@ -28,10 +28,13 @@ type Change struct {
 	// New is true for an object that does not exist yet. Its fields are not listed.
 	New    bool          `json:"new,omitempty"`
 	Fields []FieldChange `json:"fields,omitempty"`
+	// Deleted is true for a pruned object, unless the API refuses its deletion. Refused is true then.
+	Deleted bool `json:"deleted,omitempty"`
+	Refused bool `json:"refused,omitempty"`
 }
 
 // Any reports whether the apply has an effect on the object.
-func (c Change) Any() bool { return c.New || len(c.Fields) > 0 }
+func (c Change) Any() bool { return c.New || c.Deleted || len(c.Fields) > 0 }
 
 // FieldChange is one changed field. From is nil for an added field, To for a removed one. Values that
 // may be secret are not shown.

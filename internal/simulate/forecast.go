@@ -34,6 +34,8 @@ type ForecastOptions struct {
 	Charts      ChartTools
 	Start       time.Time
 	DryRuns     []DryRunResult
+	// Deletions follow the dry runs.
+	Deletions []Deletion
 	// Details includes the secondary actions that accompany actions on machines.
 	Details bool
 	// ShowValues includes the values that may be secret, except the data of Secrets.
@@ -97,23 +99,11 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 
 func forecastOnce(ctx context.Context, options ForecastOptions, began func() time.Time) (Forecast, error) {
 	forecast := Forecast{Changes: []Change{}, Mistakes: classMistakes(options.DryRuns)}
-	namespaces := map[string]bool{}
-	for _, namespace := range options.Source.Namespaces {
-		namespaces[namespace] = true
-	}
 	visible := visibilityFor(ctx, options)
 	for _, dryRun := range options.DryRuns {
 		forecast.Changes = append(forecast.Changes, visible.diff(dryRun.Before, dryRun.After))
-		kind := dryRun.After.GroupVersionKind().GroupKind()
-		options.Source.Kinds = append(options.Source.Kinds, kind)
-		classNamespace, _, _ := unstructured.NestedString(dryRun.After.Object, "spec", "topology", "classRef", "namespace")
-		for _, namespace := range []string{dryRun.After.GetNamespace(), classNamespace} {
-			if namespace != "" && !namespaces[namespace] {
-				namespaces[namespace] = true
-				options.Source.Namespaces = append(options.Source.Namespaces, namespace)
-			}
-		}
 	}
+	options.Source = options.completeSource()
 	crds, err := ReadCRDs(ctx, options.Source.Reader, options.Source.Kinds)
 	if err == nil {
 		err = useNamedVersions(ctx, options, crds)
@@ -139,6 +129,9 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	simulator.awaitsWindows = len(simulator.policies()) > 0
 	before := simulator.machineObjects()
+	if err := simulator.prune(ctx, options.Deletions); err != nil {
+		return forecast, err
+	}
 	simulator.addSettingChanges(ctx, &forecast, options)
 	reason, err := simulator.runWithTimeout(ctx, began(), options.Timeout)
 	if err != nil {
@@ -159,8 +152,32 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 			forecast.IncompleteReason += fmt.Sprintf(". The first %d actions are shown, %d more are not", maxActions, more)
 		}
 	}
+	if err := simulator.addDeletions(ctx, &forecast, options.Source); err != nil {
+		return forecast, err
+	}
 	err = simulator.forecastCharts(ctx, options, nil, &forecast)
 	return forecast, err
+}
+
+// completeSource adds the kinds and namespaces of the applied and pruned objects.
+func (o ForecastOptions) completeSource() Source {
+	source := o.Source
+	source.Kinds = slices.Concat(source.Kinds, o.prunedKinds())
+	add := func(namespace string) {
+		if namespace != "" && !slices.Contains(source.Namespaces, namespace) {
+			source.Namespaces = append(slices.Clip(source.Namespaces), namespace)
+		}
+	}
+	for _, dryRun := range o.DryRuns {
+		source.Kinds = append(source.Kinds, dryRun.After.GroupVersionKind().GroupKind())
+		classNamespace, _, _ := unstructured.NestedString(dryRun.After.Object, "spec", "topology", "classRef", "namespace")
+		add(dryRun.After.GetNamespace())
+		add(classNamespace)
+	}
+	for _, deletion := range o.Deletions {
+		add(deletion.Namespace())
+	}
+	return source
 }
 
 // leavesOut omits the controllers of waves where the copy may lack the other Clusters. Patch versions are no effect of other files anyway.
@@ -235,6 +252,10 @@ func changesText(changes []Change) string {
 		switch {
 		case change.New:
 			fmt.Fprintf(&out, "  %s: new\n", change.Object)
+		case change.Deleted:
+			fmt.Fprintf(&out, "  %s: deleted\n", change.Object)
+		case change.Refused:
+			fmt.Fprintf(&out, "  %s: deletion refused\n", change.Object)
 		case len(change.Fields) == 0:
 			fmt.Fprintf(&out, "  %s: unchanged\n", change.Object)
 		default:

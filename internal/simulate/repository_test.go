@@ -5,7 +5,6 @@ package simulate
 import (
 	"fmt"
 	"maps"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -93,8 +92,7 @@ func (r *repository) write(id, text string) {
 		r.forceApply(r.t, text)
 		return
 	}
-	pruned := r.Store.Find(settings.Kind.GroupKind(), client.ObjectKey{Namespace: "default", Name: path.Base(id)})
-	if err := r.Store.Delete(r.t.Context(), pruned); err != nil {
+	if err := r.Store.Delete(r.t.Context(), r.deletionsOf(r.t, id)[0].Object); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -138,15 +136,19 @@ func (r *repository) machineNames() (names []string) {
 	return slices.Sorted(slices.Values(names))
 }
 
-// plan returns the forecast for the changed files.
+// plan returns the forecast for the changed and the pruned files.
 func (r *repository) plan(next files) Forecast {
 	r.t.Helper()
-	var texts []string
+	var texts, pruned []string
 	for _, id := range r.changed(next) {
-		texts = append(texts, next[id])
+		if next[id] == "" {
+			pruned = append(pruned, id)
+		} else {
+			texts = append(texts, next[id])
+		}
 	}
 	options := forecastOptions(r.t, r.Simulator, nil, texts...)
-	options.Controllers = settingsControllers()
+	options.Controllers, options.Deletions = settingsControllers(), r.deletionsOf(r.t, pruned...)
 	if _, rebased := Rebases(options.DryRuns); len(rebased) > 0 {
 		effects, err := ForecastClasses(r.t.Context(), options, nil)
 		if err != nil {

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
@@ -93,7 +92,7 @@ func (s *Simulator) addSettingChanges(ctx context.Context, f *Forecast, options 
 
 // addSettingRemarks runs after the controllers. It names the values of the files that the Clusters do not follow.
 func (s *Simulator) addSettingRemarks(f *Forecast, dryRuns []DryRunResult) {
-	written := sets.New[string]()
+	written := s.pruned.names.Clone()
 	for _, run := range dryRuns {
 		written.Insert(displayName(run.After.GetKind(), client.ObjectKeyFromObject(run.After)))
 	}

@@ -82,6 +82,8 @@ type Simulator struct {
 	windowWarnings []string
 	// moveWarnings describe the volumes that have moved.
 	moveWarnings []string
+	// pruned has the deletions of a forecast.
+	pruned pruning
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
 	// chartsHidden and settingsHidden are true if the user may not list these kinds.

@@ -48,7 +48,8 @@ func (s *Simulator) addVolumes(forecast *ClassForecast) {
 			held, forecast.Held = append(held, "Cluster "+effect.Cluster+" would wait: "+message), append(forecast.Held, effect.Cluster)
 		}
 	}
-	forecast.Warnings, forecast.rest.Losses = volumes.FirstWarnings(held), volumes.FirstWarnings(lost)
+	forecast.Warnings = append(forecast.Warnings, volumes.FirstWarnings(held)...)
+	forecast.rest.Losses = append(volumes.FirstWarnings(lost), forecast.rest.Losses...)
 }
 
 func (s *Simulator) volumePolicies() (policies []storagev1.VolumePolicy) {
@@ -87,7 +88,7 @@ func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
 func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
 	policies := s.volumePolicies()
 	policy := settings.VolumePolicy(volumetasks.PolicyOf(policies, cluster), cluster)
-	if len(policies) == 0 && policy == nil {
+	if len(policies) == 0 && policy == nil && !s.pruned.hasKind(volumetasks.PolicyKind) {
 		return nil
 	}
 	moves := cmp.Or(policy, &storagev1.VolumePolicy{}).Spec.MoveWithRollouts

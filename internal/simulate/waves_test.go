@@ -62,8 +62,6 @@ func fleetOfClass(t *testing.T) *Simulator {
 	return s
 }
 
-var clusterGroupKind = schema.GroupKind{Group: "cluster.x-k8s.io", Kind: "Cluster"}
-
 func (s *Simulator) changeClass(t *testing.T, change func(class map[string]any)) {
 	t.Helper()
 	class := s.Store.Find(schema.GroupKind{Group: "cluster.x-k8s.io", Kind: "ClusterClass"}, client.ObjectKey{Namespace: "classes", Name: "small"})

@@ -26,7 +26,7 @@ import (
 )
 
 var sharedServer = servers.Shared[standalone.ManagementCluster]{Start: func(t testing.TB) *standalone.ManagementCluster {
-	return servers.StartManagement(t, servers.CRDs(t, "Cluster", "ClusterClass")...)
+	return servers.StartManagement(t, servers.CRDs(t, "Cluster", "ClusterClass", "EtcdSnapshotPolicy")...)
 }}
 
 func TestMain(m *testing.M) { os.Exit(sharedServer.Run(m, 4)) }

@@ -5,6 +5,7 @@ package changes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,10 +46,13 @@ func checkMetadata(object *unstructured.Unstructured) error {
 	return nil
 }
 
+// ErrNoObjects means that files are empty.
+var ErrNoObjects = errors.New("no objects found")
+
 // CheckObjects requires that files have objects, and each only once, because each is applied to the state of the management cluster.
 func CheckObjects(files string, all []Write) error {
 	if len(all) == 0 {
-		return fmt.Errorf("%s: no objects found", files)
+		return fmt.Errorf("%s: %w", files, ErrNoObjects)
 	}
 	seen := map[string]string{}
 	for _, one := range all {

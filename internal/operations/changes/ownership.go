@@ -69,6 +69,11 @@ func (p Planner) pruneFields(ctx context.Context, w *Write, after *unstructured.
 		w.kept = pruned.paths
 		return after, nil
 	}
+	return p.tryPatch(ctx, w, wanted)
+}
+
+// tryPatch turns a write into the patch that gives the wanted object, and sends its dry run.
+func (p Planner) tryPatch(ctx context.Context, w *Write, wanted *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	before, patch := w.before.DeepCopy(), &unstructured.Unstructured{}
 	dropServerFields(before)
 	dropServerFields(wanted)
@@ -76,9 +81,9 @@ func (p Planner) pruneFields(ctx context.Context, w *Write, after *unstructured.
 	if err = cmp.Or(err, utiljson.Unmarshal(text, &patch.Object)); err != nil {
 		return nil, err
 	}
-	patch.SetGroupVersionKind(after.GroupVersionKind())
-	patch.SetNamespace(after.GetNamespace())
-	patch.SetName(after.GetName())
+	patch.SetGroupVersionKind(wanted.GroupVersionKind())
+	patch.SetNamespace(wanted.GetNamespace())
+	patch.SetName(wanted.GetName())
 	w.Object, w.edited = patch, w.before
 	return p.try(ctx, *w)
 }

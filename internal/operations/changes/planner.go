@@ -67,6 +67,9 @@ type Planner struct {
 	keepRevision bool
 	// withoutWarnings is true if the caller shows UpgradeWarnings itself.
 	withoutWarnings bool
+	// ofTool is true for the commit of a GitOps tool, which also has deletions.
+	ofTool    bool
+	deletions []simulate.Deletion
 }
 
 // Validate returns a proposal without a simulation. It depends only on the written objects.
@@ -98,7 +101,7 @@ func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error
 			forecast.Warnings = append(forecast.Warnings, fmt.Sprintf("%s keeps fields that a command has set and the file lacks: %s. "+
 				"To remove them, add --prune-fields.", w, plan.JoinFirst(w.kept, 5, ", ")))
 		}
-		proposal.results, forecast.Notes = append(proposal.results, result), append(forecast.Notes, w.notes(result, warnings)...)
+		proposal.results, forecast.Notes = append(proposal.results, result), append(forecast.Notes, w.notes(result, warnings, p.ofTool)...)
 	}
 	return proposal, nil
 }
@@ -118,6 +121,10 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	question := simulate.ForecastOptions{
 		Source: simulate.Source{Reader: proposal.basis, Extensions: p.Extensions}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
 		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision, ShowValues: p.ShowValues, DryRuns: proposal.results, Charts: p.Charts,
+		Deletions: p.deletions,
+	}
+	for _, deletion := range p.deletions {
+		namespaces[deletion.Namespace()] = true
 	}
 	for _, result := range proposal.results {
 		namespaces[result.After.GetNamespace()] = true
@@ -126,7 +133,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if !p.withoutWarnings {
 		hazards = append(hazards, p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))...)
 	}
-	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns)
+	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns, p.deletions...)
 	if err != nil {
 		return nil, err
 	}
@@ -177,13 +184,16 @@ func (p Planner) loosenBasis(proposal *Proposal) {
 	}
 }
 
-func (w Write) notes(result simulate.DryRunResult, warnings []string) (notes []string) {
+func (w Write) notes(result simulate.DryRunResult, warnings []string, ofTool bool) (notes []string) {
 	after := result.After
 	if len(warnings) > 0 {
 		notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.",
 			after.GetKind(), after.GetName(), phrase.OneLine(plan.RedactText(strings.Join(warnings, ". "), after))))
 	}
-	if w.edited == nil && result.Before != nil && operations.AppliedClientSide(result.Before.GetManagedFields()) {
+	if w.baseUnread {
+		notes = append(notes, fmt.Sprintf("%s has another API version in the base, so this plan lacks the removal of its fields.", w))
+	}
+	if !ofTool && w.edited == nil && result.Before != nil && operations.AppliedClientSide(result.Before.GetManagedFields()) {
 		notes = append(notes, fmt.Sprintf("%s %s/%s was last applied without --server-side. The next kubectl apply, with or without it, "+
 			"also removes fields that are missing in %s. The plan does not show this.", after.GetKind(), after.GetNamespace(), after.GetName(), w.Position))
 	}

@@ -29,6 +29,9 @@ func (r *planReader) List(ctx context.Context, list client.ObjectList, options .
 	r.limited = true
 	var all []runtime.Object
 	for _, namespace := range slices.Sorted(maps.Keys(r.namespaces)) {
+		if namespace == "" { // an object without one
+			continue
+		}
 		part := list.DeepCopyObject().(client.ObjectList)
 		if err := r.Reader.List(ctx, part, append(slices.Clone(options), client.InNamespace(namespace))...); err != nil {
 			return err

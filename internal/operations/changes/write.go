@@ -37,6 +37,9 @@ type Write struct {
 	inNewNamespace bool
 	// kept are the fields that the file lacks, and that stay.
 	kept []string
+	// base is the object in the earlier files, if any. baseUnread is true if it cannot be converted to the version of Object.
+	base       *unstructured.Unstructured
+	baseUnread bool
 }
 
 // Patch returns the write that merges fields into the spec of an object, unless that spec has changed since it was read.
@@ -77,6 +80,9 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResu
 	if p.TakeFromCommands && conflictsOnlyWithCommands(err) {
 		w.force = true
 		after, err = p.try(ctx, *w)
+	}
+	if w.base != nil && w.before != nil {
+		after, err = p.removeBaseFields(ctx, w, after, err)
 	}
 	if err == nil && p.TakeFromCommands && w.edited == nil && w.before != nil {
 		after, err = p.pruneFields(ctx, w, after)
