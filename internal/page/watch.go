@@ -32,6 +32,10 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 		stream(s, w, r, s.Fleet.Summaries)
 	case "classes":
 		stream(s, w, r, s.Fleet.Classes)
+	case "offered-classes":
+		stream(s, w, r, s.Fleet.OfferedClasses)
+	case "settings":
+		stream(s, w, r, s.Fleet.Settings)
 	case "charts":
 		stream(s, w, r, s.Fleet.Charts)
 	case "hosts":

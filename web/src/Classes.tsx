@@ -17,11 +17,12 @@ export function ClassesView({ classes }: { classes: Class[] }) {
   );
 }
 
-export function NoClasses() {
+function NoClasses() {
   return (
     <Card title="No classes yet">
       <p>
-        A ClusterClass describes a kind of cluster once. <a href={link("manifest")}>Plan a manifest</a> with one, or apply an example from Slipway's source:
+        A ClusterClass describes a kind of cluster once. A built-in one appears here with its first <a href={link("create")}>new cluster</a>. For your own,{" "}
+        <a href={link("manifest")}>plan a manifest</a>, or apply an example from Slipway's source:
       </p>
       <Command text="kubectl apply --server-side -f examples/class/memory.yaml" />
       <p>A cluster without a class takes one command:</p>

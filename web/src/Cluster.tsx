@@ -4,6 +4,7 @@ import { useRef, useState } from "react";
 import { keyOf, link, setQuery, useAddress } from "./address";
 import { Machines, Versions } from "./Machines";
 import { Badge, Card, Failure, Limited, Time, Title } from "./parts";
+import { SettingsCard } from "./Settings";
 import { post } from "./server";
 import { withKeys } from "./text";
 import type { Cluster, Event, Member, Row, Session, Summary } from "./types";
@@ -118,6 +119,7 @@ export function ClusterView({ cluster, session }: { cluster: Cluster; session: S
           {cluster.members && <Members members={cluster.members} />}
         </div>
       </div>
+      <SettingsCard cluster={cluster} />
       <Machines cluster={keyOf(summary)} lives={lives} />
       <Events events={cluster.events ?? []} />
     </>

@@ -2,17 +2,22 @@
 
 import { useState } from "react";
 import { keyOf, setQuery, useAddress } from "./address";
-import { NoClasses } from "./Classes";
 import { Count, countsIn, Input, textIn, Variables, Version, valuesIn } from "./inputs";
 import { PlanForm } from "./PlanForm";
-import { Title } from "./parts";
+import { Loading, Title } from "./parts";
+import { compare, nameOf } from "./text";
 import type { Class, Session } from "./types";
 
+// Built-in classes have no namespace, and follow the user's own.
+const ownFirst = (a: Class, b: Class) => Number(!a.namespace) - Number(!b.namespace) || compare(keyOf(a), keyOf(b));
+
 export function CreateView({ classes, session }: { classes: Class[]; session: Session }) {
-  const { query } = useAddress();
-  // The order of the classes can change while the user fills in the form.
-  const [first] = useState(classes.map(keyOf).sort()[0]);
-  const chosen = classes.find((one) => keyOf(one) === query.get("class")) ?? classes.find((one) => keyOf(one) === first) ?? classes[0];
+  const asked = useAddress().query.get("class") ?? "";
+  const offered = classes.toSorted(ownFirst);
+  // A class can appear while the user fills in the form.
+  const [first] = useState(offered.map(keyOf)[0]);
+  const find = (key?: string) => offered.find((one) => keyOf(one) === key);
+  const chosen = find(asked) ?? find(`/${nameOf(asked)}`) ?? find(first) ?? offered[0];
   return (
     <>
       <Title text="New cluster" />
@@ -22,19 +27,18 @@ export function CreateView({ classes, session }: { classes: Class[]; session: Se
             <label>
               Class
               <select value={keyOf(chosen)} onChange={(event) => setQuery("class", event.target.value)}>
-                {classes
-                  .map(keyOf)
-                  .sort()
-                  .map((key) => (
-                    <option key={key}>{key}</option>
-                  ))}
+                {offered.map((one) => (
+                  <option key={keyOf(one)} value={keyOf(one)}>
+                    {one.namespace ? keyOf(one) : `${one.name} (built in)`}
+                  </option>
+                ))}
               </select>
             </label>
           </div>
           <Form key={keyOf(chosen)} of={chosen} session={session} />
         </>
       ) : (
-        <NoClasses />
+        <Loading />
       )}
     </>
   );

@@ -5,7 +5,7 @@ import { plural, withKeys } from "./text";
 import type { Action, Change, ChartForecast, ClassForecast, Plan, Way } from "./types";
 
 export function ForecastCards({ plan }: { plan: Plan }) {
-  const { changes, charts, classes, losses, mistakes, notes, unrest, warnings, ways } = plan.forecast;
+  const { changes, charts, classes, losses, mistakes, notes, settings, unrest, warnings, ways } = plan.forecast;
   return (
     <>
       {losses && (
@@ -27,6 +27,13 @@ export function ForecastCards({ plan }: { plan: Plan }) {
       <Card title="Changes">
         <Changes changes={changes} />
       </Card>
+      {settings && (
+        <Card title="Settings">
+          <Limited list={settings} first={10}>
+            {(shown) => <Notes list={shown} className="" />}
+          </Limited>
+        </Card>
+      )}
       {classes ? (
         <Effects forecast={classes} />
       ) : (

@@ -15,8 +15,9 @@ import { HostsView } from "./Hosts";
 import { LogsView, YamlView } from "./Inspect";
 import { ManifestView } from "./Manifest";
 import { Failure, Loading, Notes, Title } from "./parts";
+import { SettingsView } from "./Settings";
 import { useWatch, type Watched } from "./server";
-import type { Chart, Class, Cluster, Host, Session, Summary } from "./types";
+import type { Chart, Class, Cluster, Host, Session, Settings, Summary } from "./types";
 
 function view<T>(watch: string, show: (items: T[], session: Session) => ReactNode) {
   return { watch, show: (items: unknown[], session: Session) => show(items as T[], session) };
@@ -44,7 +45,9 @@ function viewAt(path: string) {
     case "classes":
       return view<Class>("classes", (classes) => <ClassesView classes={classes} />);
     case "create":
-      return view<Class>("classes", (classes, session) => <CreateView classes={classes} session={session} />);
+      return view<Class>("offered-classes", (classes, session) => <CreateView classes={classes} session={session} />);
+    case "settings":
+      return view<Settings>("settings", (all) => <SettingsView all={all} />);
     case "charts":
       return view<Chart>("charts", (charts) => <ChartsView charts={charts} />);
     case "hosts":
@@ -62,7 +65,7 @@ function problemOf({ failure, status }: Watched) {
   return status?.lost && `The management cluster cannot be read (${status.lost}). This is the last known state; the page keeps trying.`;
 }
 
-const sections = { "": "Fleet", classes: "Classes", charts: "Charts", hosts: "Hosts", manifest: "Manifest" };
+const sections = { "": "Fleet", classes: "Classes", settings: "Settings", charts: "Charts", hosts: "Hosts", manifest: "Manifest" };
 
 function App() {
   const { path, query } = useAddress();

@@ -17,6 +17,8 @@ export interface Change {
   object: string;
   new?: boolean;
   fields?: FieldChange[];
+  deleted?: boolean;
+  refused?: boolean;
 }
 
 export interface Chart {
@@ -81,6 +83,9 @@ export interface Cluster {
   events?: Event[];
   groups?: Group[];
   fields?: Field[];
+  settings?: Setting[];
+  heldWaves?: HeldWave[];
+  settingsHidden?: boolean;
   lastSnapshot?: string;
 }
 
@@ -169,6 +174,12 @@ export interface Group {
   id: string;
   title: string;
   replicas?: number;
+}
+
+export interface HeldWave {
+  object: string;
+  reason: string;
+  message: string;
 }
 
 export interface Host {
@@ -307,6 +318,28 @@ export interface Session {
   namespace: string;
   allowWrites: boolean;
   versions?: string[];
+}
+
+export interface Setting {
+  field: string;
+  value: string;
+  source: string;
+  state?: string;
+  notes?: string[];
+}
+
+export interface Settings {
+  namespace: string;
+  name: string;
+  state: string;
+  tone: string;
+  message?: string;
+  selection: string;
+  clusters: number;
+  priority?: number;
+  values?: string[];
+  openWave?: string[];
+  next?: Step[];
 }
 
 export interface Status {

@@ -213,7 +213,8 @@ test("a dropped class generates the form of a cluster", async () => {
   await inspect();
   await page.dispatchEvent("main", "drop", { dataTransfer });
   await apply();
-  await visit(page, "create");
+  await visit(page, "create?class=default/memory");
+  await page.getByLabel("registry.token").waitFor();
   await page.getByLabel("Name", { exact: true }).fill("formed");
   await page.getByLabel("registry.token").fill(secret);
   await page.getByLabel("startup").fill("soon");
@@ -567,5 +568,40 @@ test("a chart shows its releases, the failed one first", async () => {
   await create("HelmReleaseProxy", "b", { clusterRef: { name: "plain" } }, "False", "HelmInstallOrUpgradeFailed");
   await page.getByText("HelmInstallOrUpgradeFailed").waitFor();
   assert.match(await card(page, "default/shop").innerText(), /WaveStopped.*<img.*plain.*2\.0\.0.*Failed.*formed.*Deployed/s);
+  await inspect();
+});
+
+test("a built-in class creates a cluster, whose settings show their sources and held waves", async () => {
+  await m.kubectl("create namespace fleet");
+  await visit(page, "create?class=/slipway-memory-v2");
+  await page.getByRole("option", { name: "slipway-memory-v2 (built in)", selected: true }).waitFor({ state: "attached" });
+  assert.equal(await page.getByRole("option", { name: "(built in)" }).count(), 3);
+  await page.getByLabel("Name", { exact: true }).fill("canary");
+  await page.getByLabel("Namespace").fill("fleet");
+  await plan(page);
+  assert.match(await card(page, "Steps").innerText(), /creates 2 machines/);
+  await inspect();
+  await apply();
+  await state("Ready");
+  await m.slipway("create cluster later -n fleet --class slipway-memory-v2 --wait");
+
+  const apiVersion = "config.slipway.dev/v1alpha1";
+  const settings = (name: string, spec: object) =>
+    m.apply(JSON.stringify({ apiVersion, kind: "ClusterSettings", metadata: { namespace: "fleet", name }, spec }));
+  const row = (text: RegExp) => card(page, "Settings").getByRole("listitem").filter({ hasText: text }).waitFor();
+  await m.kubectl("label cluster canary -n fleet canary=yes");
+  const rollout = { changeFirst: "canary=yes", minHealthySeconds: 3600 };
+  await settings("all", { clusterSelector: {}, updateStrategy: "InPlaceIfPossible", volumes: { allowOutage: true }, rollout });
+  await row(/updateStrategy: InPlaceIfPossible.*ClusterSettings\/all/);
+  await settings("own", { clusterName: "canary", priority: 1, safeDefaults: true, volumes: { allowOutage: false } });
+  await row(/allowOutage: false overridden.*ClusterSettings\/own/);
+  await row(/safeDefaults: false too late/);
+  await m.kubectl("delete clustersettings own -n fleet");
+  await row(/safeDefaults: \w+ .*is kept/);
+  await inspect();
+  await visit(page, "cluster/fleet/later");
+  await row(/updateStrategy: \w+ pending/);
+  await card(page, "Settings").getByText("has not reached all its clusters").getByRole("link", { name: "ClusterSettings/all" }).click();
+  await card(page, "fleet/all").getByRole("link", { name: "canary" }).waitFor();
   await inspect();
 });

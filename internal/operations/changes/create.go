@@ -23,7 +23,7 @@ import (
 type NewCluster struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	// Class is "namespace/name".
+	// Class is "namespace/name". Without a namespace, it has that of the cluster.
 	Class         string `json:"class"`
 	Version       string `json:"version"`
 	ControlPlanes int    `json:"controlPlanes"`
@@ -50,7 +50,7 @@ func (p Planner) PlanCluster(ctx context.Context, n NewCluster) (*Proposal, erro
 	}
 	class := &clusterv1.ClusterClass{}
 	namespace, name, _ := strings.Cut(n.Class, "/")
-	if err := p.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, class); err != nil {
+	if err := creation.WithBuiltin(p.Client).Get(ctx, client.ObjectKey{Namespace: cmp.Or(namespace, n.Namespace), Name: name}, class); err != nil {
 		return nil, err
 	}
 	n.Values = creation.WithDefaults(class, nil, n.Values)

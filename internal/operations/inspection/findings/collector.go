@@ -77,12 +77,12 @@ func (c *Collector) refresh() error {
 		return err
 	}
 	next, deadline := map[client.ObjectKey]*verdict{}, c.Now().Add(scrapeBudget)
-	for key, own := range all { // the random order leaves no cluster behind
-		if !own.hasCluster || !c.Owns(key.Namespace, key.Name) {
+	for key, own := range all.byKey { // the random order leaves no cluster behind
+		if own.cluster == nil || !c.Owns(key.Namespace, key.Name) {
 			continue
 		}
 		next[key] = cmp.Or(c.known[key], &verdict{})
-		if version := own.version + all.shared(key).version; version != next[key].version && c.Now().Before(deadline) {
+		if version := all.version(key); version != next[key].version && c.Now().Before(deadline) {
 			next[key] = &verdict{version, all.examineSafely(key)}
 		}
 	}

@@ -13,18 +13,18 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
 
-// Lister returns all objects of a kind, with Go types or without; none for a kind that it cannot have. Callers do not modify them.
+// Lister returns all objects of a kind, with Go types or without; nil for a kind that it cannot have. Callers do not modify them.
 type Lister = func(context.Context, schema.GroupKind) ([]client.Object, error)
 
 type member struct {
@@ -34,24 +34,33 @@ type member struct {
 
 // group has the objects of one Cluster. The key without a name has the objects that a namespace shares.
 type group struct {
-	members    []member
-	hasCluster bool
+	members []member
+	// cluster is nil for a group without one.
+	cluster client.Object
 	// version changes with each member.
 	version uint64
 }
 
-type groups map[client.ObjectKey]*group
+// groups also has ClusterSettings, under their keys in place of a name.
+type groups struct {
+	byKey map[client.ObjectKey]*group
+	// hasSettings is true if there are any. settingsHidden is true if the Lister may lack some.
+	hasSettings, settingsHidden bool
+}
 
 var seed = maphash.MakeSeed()
 
 // readGroups lists each kind once, and converts as few objects as possible.
 func readGroups(ctx context.Context, list Lister) (groups, error) {
-	all, kinds := groups{}, clustertree.Kinds()
+	all, kinds := groups{byKey: map[client.ObjectKey]*group{}}, clustertree.Kinds()
 	kinds = append(kinds, clustertree.HostMachineKind.GroupKind())
 	for i := 0; i < len(kinds); i++ {
 		objects, err := list(ctx, kinds[i])
 		if err != nil {
-			return nil, fmt.Errorf("list %s: %w", kinds[i].Kind, err)
+			return all, fmt.Errorf("list %s: %w", kinds[i].Kind, err)
+		}
+		if kinds[i] == settings.Kind.GroupKind() {
+			all.hasSettings, all.settingsHidden = len(objects) > 0, objects == nil
 		}
 		for _, object := range objects {
 			all.add(member{kinds[i], object})
@@ -86,6 +95,11 @@ func (all groups) add(m member) {
 	switch m.kind {
 	case clustertree.ClusterKind.GroupKind(), clustertree.ClusterResourceSetBindingKind.GroupKind():
 		key.Name = m.GetName()
+	case settings.Kind.GroupKind():
+		for _, key.Name = range clustertree.KeysOfSettings(m.Object) {
+			all.addTo(key, m)
+		}
+		return
 	case clustertree.ClusterResourceSetKind.GroupKind(), charts.ChartKind.GroupKind(), windows.PolicyKind.GroupKind():
 	default:
 		if key.Name = m.GetLabels()[clusterv1.ClusterNameLabel]; key.Name == "" {
@@ -95,11 +109,17 @@ func (all groups) add(m member) {
 	if key.Name == "" {
 		m.Object = m.content() // once for all clusters
 	}
-	if all[key] == nil {
-		all[key] = &group{}
+	all.addTo(key, m)
+}
+
+func (all groups) addTo(key client.ObjectKey, m member) {
+	if all.byKey[key] == nil {
+		all.byKey[key] = &group{}
 	}
-	g := all[key]
-	g.members, g.hasCluster = append(g.members, m), g.hasCluster || m.kind == clustertree.ClusterKind.GroupKind()
+	g := all.byKey[key]
+	if g.members = append(g.members, m); m.kind == clustertree.ClusterKind.GroupKind() {
+		g.cluster = m.Object
+	}
 	g.version += maphash.Comparable(seed, [3]string{m.kind.Kind, m.GetName(), m.GetResourceVersion()})
 }
 
@@ -114,16 +134,45 @@ func (m member) content() *unstructured.Unstructured {
 	return object
 }
 
-func (all groups) shared(cluster client.ObjectKey) group {
-	return ptr.Deref(all[client.ObjectKey{Namespace: cluster.Namespace}], group{})
+// of returns the group of a Cluster, that of its namespace, and the groups of the settings that may concern it.
+func (all groups) of(cluster client.ObjectKey) (found []*group) {
+	names := []string{cluster.Name, ""}
+	if all.hasSettings {
+		names = append(names, clustertree.KeysForCluster(all.byKey[cluster].cluster)...)
+	}
+	for _, name := range names {
+		if g := all.byKey[client.ObjectKey{Namespace: cluster.Namespace, Name: name}]; g != nil {
+			found = append(found, g)
+		}
+	}
+	return found
+}
+
+// version changes with each object of a Cluster's tree.
+func (all groups) version(cluster client.ObjectKey) (sum uint64) {
+	for _, g := range all.of(cluster) {
+		sum += g.version
+	}
+	return sum
+}
+
+func (all groups) tree(cluster client.ObjectKey) (clustertree.Tree, error) {
+	var objects []*unstructured.Unstructured
+	seen := map[client.Object]bool{} // settings are in two groups
+	for _, g := range all.of(cluster) {
+		for _, m := range g.members {
+			if !seen[m.Object] {
+				objects, seen[m.Object] = append(objects, m.content()), true
+			}
+		}
+	}
+	tree, err := clustertree.New(objects, cluster.Name)
+	tree.SettingsHidden = all.settingsHidden
+	return tree, err
 }
 
 func (all groups) examine(cluster client.ObjectKey) ([]diagnosis.Finding, error) {
-	var objects []*unstructured.Unstructured
-	for _, m := range slices.Concat(all[cluster].members, all.shared(cluster).members) {
-		objects = append(objects, m.content())
-	}
-	tree, err := clustertree.New(objects, cluster.Name)
+	tree, err := all.tree(cluster)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func Read(ctx context.Context, c client.Client, namespace string, clusters []cli
 		if meta.IsNoMatchError(err) || apierrors.IsForbidden(err) {
 			return nil, nil
 		}
-		return listing.Items(list), err
+		return append([]client.Object{}, listing.Items(list)...), err
 	})
 	found := map[client.ObjectKey][]diagnosis.Finding{}
 	for i := 0; i < len(clusters) && err == nil; i++ {

@@ -3,7 +3,9 @@
 package fleet
 
 import (
+	"maps"
 	"slices"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -11,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -43,6 +46,26 @@ func (f *Fleet) Classes() map[string]Class {
 	}
 	return all
 }
+
+// OfferedClasses returns the classes for a new cluster. The current built-in ones have no namespace, because the controllers create them in that
+// of their first Cluster. They follow the loading, so that a form does not begin with one where the user has others.
+func (f *Fleet) OfferedClasses() map[string]Class {
+	all := f.Classes()
+	maps.DeleteFunc(all, func(_ string, class Class) bool { return slices.Contains(builtin.Current, class.Name) })
+	if f.Status().Loaded {
+		maps.Copy(all, builtinClasses())
+	}
+	return all
+}
+
+var builtinClasses = sync.OnceValue(func() map[string]Class {
+	all := map[string]Class{}
+	for _, name := range builtin.Current {
+		objects := builtin.Objects("", name)
+		all["/"+name] = describeClass(typed[clusterv1.ClusterClass](objects[len(objects)-1]), nil)
+	}
+	return all
+})
 
 func describeClass(class *clusterv1.ClusterClass, clusters map[string]Summary) Class {
 	c := Class{

@@ -46,6 +46,10 @@ type Cluster struct {
 	Events  []Event          `json:"events,omitempty"`
 	Groups  []changes.Group  `json:"groups,omitempty"`
 	Fields  []creation.Field `json:"fields,omitempty"`
+	// Settings and HeldWaves are as in slipway describe cluster. With SettingsHidden, they lack the differences from the files.
+	Settings       []outline.Setting  `json:"settings,omitempty"`
+	HeldWaves      []outline.HeldWave `json:"heldWaves,omitempty"`
+	SettingsHidden bool               `json:"settingsHidden,omitempty"`
 	// LastSnapshot is the time of the last verified snapshot of etcd.
 	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`
 }
@@ -134,6 +138,7 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 	const fewMachines = 50
 	c.Tree = rowOf(outline.New(tree, outline.Options{Grouping: len(tree.Machines) > fewMachines}), c.Summary.Tone)
 	c.Members, c.Events, c.Groups = membersOf(tree), eventsOf(tree, objects), changes.Groups(tree)
+	c.Settings, c.HeldWaves, c.SettingsHidden = outline.Settings(tree), outline.HeldWaves(tree), tree.SettingsHidden
 	return c
 }
 

@@ -143,6 +143,10 @@ func (f *Fleet) store(key objectKey, object *unstructured.Unstructured) {
 		}
 		switch cluster := f.objects.clusterOf(changed); {
 		case !f.loaded && key.kind != clusterKind:
+		case key.kind == settingsKind:
+			for concerned := range f.objects.counterparts(changed, clusterKind) {
+				f.later.Insert(client.ObjectKey{Namespace: concerned.namespace, Name: concerned.name})
+			}
 		case cluster != "":
 			f.urgent.Insert(client.ObjectKey{Namespace: key.namespace, Name: cluster})
 		case key.kind != eventKind && key.kind != hostKind:

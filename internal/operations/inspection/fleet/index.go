@@ -26,8 +26,9 @@ var (
 	eventKind       = clustertree.EventKind.GroupKind()
 	resourceSetKind = clustertree.ClusterResourceSetKind.GroupKind()
 	chartKind       = charts.ChartKind.GroupKind()
+	settingsKind    = settings.Kind.GroupKind()
 	// sharedKinds belong to no single cluster.
-	sharedKinds = []schema.GroupKind{hostKind, classKind, chartKind, resourceSetKind, windows.PolicyKind.GroupKind()}
+	sharedKinds = []schema.GroupKind{hostKind, classKind, chartKind, resourceSetKind, settingsKind, windows.PolicyKind.GroupKind()}
 )
 
 type objectKey struct {
@@ -46,23 +47,55 @@ type index struct {
 	byKind map[schema.GroupKind]objectSet
 	// byParent has events by their object, and other objects by their Cluster.
 	byParent map[objectKey]objectSet
+	// bySelection has Clusters and ClusterSettings by their kind, their namespace, and the keys that join the two.
+	bySelection map[objectKey]objectSet
 }
 
-func newIndex() *index { return &index{map[schema.GroupKind]objectSet{}, map[objectKey]objectSet{}} }
+func newIndex() *index {
+	return &index{map[schema.GroupKind]objectSet{}, map[objectKey]objectSet{}, map[objectKey]objectSet{}}
+}
 
 func (x *index) get(key objectKey) *unstructured.Unstructured { return x.byKind[key.kind][key] }
 
 func (x *index) set(key objectKey, object *unstructured.Unstructured) {
 	if before := x.get(key); before != nil {
-		parent := parentOf(before)
 		delete(x.byKind[key.kind], key)
-		if delete(x.byParent[parent], key); len(x.byParent[parent]) == 0 {
-			delete(x.byParent, parent)
+		remove(x.byParent, parentOf(before), key)
+		for _, selection := range selectionKeys(before) {
+			remove(x.bySelection, objectKey{key.kind, key.namespace, selection}, key)
 		}
 	}
 	if object != nil {
 		insert(x.byKind, key.kind, key, object)
 		insert(x.byParent, parentOf(object), key, object)
+		for _, selection := range selectionKeys(object) {
+			insert(x.bySelection, objectKey{key.kind, key.namespace, selection}, key, object)
+		}
+	}
+}
+
+func selectionKeys(object *unstructured.Unstructured) []string {
+	switch keyOf(object).kind {
+	case clusterKind:
+		return clustertree.KeysForCluster(object)
+	case settingsKind:
+		return clustertree.KeysOfSettings(object)
+	}
+	return nil
+}
+
+// counterparts returns the ClusterSettings that may concern a Cluster, or the Clusters that ClusterSettings may concern.
+func (x *index) counterparts(object *unstructured.Unstructured, kind schema.GroupKind) objectSet {
+	found := objectSet{}
+	for _, selection := range selectionKeys(object) {
+		maps.Copy(found, x.bySelection[objectKey{kind, object.GetNamespace(), selection}])
+	}
+	return found
+}
+
+func remove(groups map[objectKey]objectSet, group, key objectKey) {
+	if delete(groups[group], key); len(groups[group]) == 0 {
+		delete(groups, group)
 	}
 }
 
@@ -130,12 +163,7 @@ func (x *index) ofCluster(cluster client.ObjectKey) (all []*unstructured.Unstruc
 			add(key)
 		}
 	}
-	for key := range x.byParent[objectKey{clusterKind, cluster.Namespace, ""}] {
-		if key.kind == settings.Kind.GroupKind() { // it has no clusterName
-			all = append(all, x.get(key))
-		}
-	}
-	return all
+	return slices.AppendSeq(all, maps.Values(x.counterparts(all[0], settingsKind)))
 }
 
 var referencePaths = [][]string{

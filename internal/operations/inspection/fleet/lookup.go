@@ -17,7 +17,7 @@ func (f *Fleet) Tree(cluster client.ObjectKey) (clustertree.Tree, bool) {
 	f.mutex.Lock()
 	loaded, objects := f.loaded, f.objects.ofCluster(cluster)
 	f.mutex.Unlock()
-	tree, err := clustertree.New(objects, cluster.Name)
+	tree, err := f.newTree(objects, cluster.Name)
 	return tree, loaded && err == nil && tree.Cluster != nil
 }
 

@@ -39,7 +39,9 @@ type source struct {
 
 type sourceState struct {
 	started, tried bool
-	err            error
+	// listed is true while the index has the objects, which may be outdated.
+	listed bool
+	err    error
 }
 
 func (f *Fleet) require(kind schema.GroupKind) {
@@ -173,7 +175,12 @@ func (f *Fleet) prune(s source, keep sets.Set[objectKey]) {
 }
 
 func (f *Fleet) report(s source, err error) {
-	f.sources[s].tried, f.sources[s].err = true, err
+	own := f.sources[s]
+	listed := err == nil || own.listed && !apierrors.IsForbidden(err) && !isNotServed(err)
+	if s.kind == settingsKind && listed != own.listed {
+		f.recheck(func(cluster Summary) bool { return s.namespace == "" || cluster.Namespace == s.namespace })
+	}
+	own.tried, own.listed, own.err = true, listed, err
 	for _, state := range f.sources {
 		if f.loaded || !state.tried {
 			return

@@ -55,7 +55,11 @@ func (f *Fleet) newTree(objects []*unstructured.Unstructured, name string) (clus
 	tree, err := clustertree.New(objects, name)
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	tree.StartControllers = f.stopped
+	state := f.sources[source{kind: settingsKind}]
+	if state == nil && tree.Cluster != nil {
+		state = f.sources[source{settingsKind, tree.Cluster.Namespace}]
+	}
+	tree.StartControllers, tree.SettingsHidden = f.stopped, state == nil || !state.listed
 	return tree, err
 }
 
