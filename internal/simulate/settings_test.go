@@ -117,8 +117,11 @@ func TestLateSafeDefaultsAreNoSuccess(t *testing.T) {
 	r.expect(r.plan(next).Text(), "Blocked WithoutEffect: .*Secrets are not encrypted")
 	r.commit(next)
 	r.expect(r.states(), "Status:False.*WithoutEffect")
-	r.commit(next.settings("exception", "clusterName: a, priority: 1, safeDefaults: false")) // the advice
+	r.commit(next.settings("exception", "clusterName: a, priority: 1, safeDefaults: false")) // one advice
 	r.expect(r.states(), "!Status:False")
+	r.commit(next)
+	r.commit(next.settings("late", "")) // the other
+	r.expect(fmt.Sprint(r.values("a"), r.remarks("a"), r.settingOwners()), "!safeDefaults", "!FieldsIgnored")
 }
 
 func TestSettingsWithoutAClusterGetAWarning(t *testing.T) {

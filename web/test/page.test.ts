@@ -597,7 +597,7 @@ test("a built-in class creates a cluster, whose settings show their sources and 
   await row(/allowOutage: false overridden.*ClusterSettings\/own/);
   await row(/safeDefaults: false too late/);
   await m.kubectl("delete clustersettings own -n fleet");
-  await row(/safeDefaults: \w+ .*is kept/);
+  await row(/allowOutage: true.*ClusterSettings\/all/);
   await inspect();
   await visit(page, "cluster/fleet/later");
   await row(/updateStrategy: \w+ pending/);

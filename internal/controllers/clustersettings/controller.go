@@ -42,9 +42,7 @@ func Controller(forecast bool) engine.Controller[Snapshot, configv1.ClusterSetti
 			engine.Watches(&clusterv1.Cluster{}, settingsOf).WhenChanged(func(object client.Object) string {
 				return fmt.Sprint(clusterFields(object), unhealthy(object.(*clusterv1.Cluster), forecast))
 			}),
-			engine.Watches(&controlplanev1.KubeadmControlPlane{}, settingsOfPart).WhenChanged(func(object client.Object) string {
-				return ownerFields(object) + defaultsAnswer(object.(*controlplanev1.KubeadmControlPlane).Status.Conditions)
-			}),
+			engine.Watches(&controlplanev1.KubeadmControlPlane{}, settingsOfPart).WhenChanged(controlPlaneFields),
 			engine.Watches(&clusterv1.MachineDeployment{}, settingsOfPart).WhenChanged(ownerFields),
 			engine.Watches(&hostsv1.HostCluster{}, settingsOfPart).WhenChanged(ownerFields).Optional(),
 			engine.Watches(&hostsv1.Host{}, settingsOfPart).WhenChanged(hostFields).Optional(),
@@ -90,7 +88,7 @@ func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
 			gates.SettingsInput(func(_ context.Context, _ engine.Reader, cluster client.Object) []engine.Key {
 				return []engine.Key{client.ObjectKeyFromObject(cluster)}
 			}),
-			engine.Watches(&controlplanev1.KubeadmControlPlane{}, clusterOf).WhenChanged(ownerFields),
+			engine.Watches(&controlplanev1.KubeadmControlPlane{}, clusterOf).WhenChanged(controlPlaneFields),
 			engine.Watches(&clusterv1.MachineDeployment{}, clusterOf).WhenChanged(ownerFields),
 			engine.Watches(&hostsv1.HostCluster{}, clusterOf).WhenChanged(ownerFields).Optional(),
 			engine.Watches(&hostsv1.Host{}, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }).Optional(),
@@ -124,6 +122,10 @@ func uidOf(object client.Object) string { return string(object.GetUID()) }
 
 func ownerFields(owner client.Object) string {
 	return fmt.Sprint(owner.GetLabels(), owner.GetAnnotations(), len(owner.GetOwnerReferences()))
+}
+
+func controlPlaneFields(object client.Object) string {
+	return ownerFields(object) + defaultsAnswer(object.(*controlplanev1.KubeadmControlPlane).Status.Conditions)
 }
 
 func hostFields(object client.Object) string {

@@ -86,7 +86,11 @@ func (s ClusterSnapshot) writeRecord() []plan.Action {
 	case settings.IsNew(s.Cluster):
 		return s.Wanted.Write(clusterKind, s.Cluster)
 	}
-	return settings.Share(nil, settings.Recorded(s.Cluster), s.Wanted).Write(clusterKind, s.Cluster)
+	next := settings.Share(nil, settings.Recorded(s.Cluster), s.Wanted)
+	if settings.HasVoidDefaults(s.All, s.Cluster, s.Owners) {
+		delete(next, effective.SafeDefaults)
+	}
+	return next.Write(clusterKind, s.Cluster)
 }
 
 func (s ClusterSnapshot) createSuccessors() (actions []plan.Action) {

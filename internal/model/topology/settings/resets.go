@@ -96,6 +96,18 @@ func whyKept(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, recorde
 	return ""
 }
 
+// HasVoidDefaults reports whether a record has a value for safeDefaults that no file gives any more, and that has changed nothing. Each
+// Cluster drops it, so that a revert ends the warning about it.
+func HasVoidDefaults(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, owners []Owner) bool {
+	recorded := Recorded(cluster)[effective.SafeDefaults]
+	if recorded.Source == "" {
+		return false
+	}
+	values, _ := given(Selecting(all, cluster))
+	return values[effective.SafeDefaults].Source == "" && (recorded.Text == "false" && builtin.IsCurrent(cluster) ||
+		slices.ContainsFunc(owners, func(owner Owner) bool { return owner.Ignored(effective.SafeDefaults) != "" }))
+}
+
 // Successors returns the objects that must exist to reset the values of deleted settings on a running Cluster. They have no finalizer, so
 // users can apply the deleted ones again at any time.
 func Successors(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, wanted Values) (lacking []*configv1.ClusterSettings) {

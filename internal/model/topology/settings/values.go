@@ -111,7 +111,7 @@ func (v Values) Write(kind schema.GroupVersionKind, object metav1.Object) []plan
 			changes = append(changes, "the default of "+field)
 		}
 	}
-	reason := "it gets " + cmp.Or(strings.Join(changes, " "), "the rules for a removal of its settings")
+	reason := "it gets " + cmp.Or(strings.Join(changes, ", "), "the rules for a removal of its settings")
 	return []plan.Action{inplace.Swap(kind, object, keys.AppliedAnnotation, v.Encode(), reason)}
 }
 
