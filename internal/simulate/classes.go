@@ -138,6 +138,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		return forecast, err
 	}
 	simulator.visible = visible
+	protected := simulator.protections()
 	var newClusters []*unstructured.Unstructured // they belong to no wave
 	for _, dryRun := range options.DryRuns {
 		if dryRun.Before == nil && dryRun.After.GetKind() == clusterv1.ClusterKind {
@@ -150,6 +151,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		return forecast, err
 	}
 	clusters = simulator.finishDeletions(clusters)
+	simulator.addEndedProtections(&forecast.rest, protected)
 	simulator.addSettingChanges(ctx, &forecast.rest, options)
 	if err := simulator.settleSettings(ctx, &forecast); err != nil {
 		return forecast, err

@@ -120,6 +120,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	if err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
+	protected := simulator.protections()
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)
 	}
@@ -132,6 +133,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	if err := simulator.prune(ctx, options.Deletions); err != nil {
 		return forecast, err
 	}
+	simulator.addEndedProtections(&forecast, protected)
 	simulator.addSettingChanges(ctx, &forecast, options)
 	reason, err := simulator.runWithTimeout(ctx, began(), options.Timeout)
 	if err != nil {

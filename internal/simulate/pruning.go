@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,8 +56,13 @@ func objectName(object *unstructured.Unstructured) string {
 	return displayName(object.GetKind(), client.ObjectKeyFromObject(object))
 }
 
-// prunedKinds returns the kinds that a copy needs for the deletions. Policies for snapshots use Secrets.
+// prunedKinds returns the kinds that a copy needs for the deletions, and for Clusters that may leave a policy. Policies for snapshots use Secrets.
 func (o ForecastOptions) prunedKinds() (kinds []schema.GroupKind) {
+	if slices.ContainsFunc(o.DryRuns, func(run DryRunResult) bool {
+		return run.Before != nil && isKind(run.After, clusterGroupKind) && !maps.Equal(run.Before.GetLabels(), run.After.GetLabels())
+	}) {
+		kinds = append(kinds, snapshotPolicyKind.GroupKind())
+	}
 	for _, deletion := range o.Deletions {
 		kinds = append(kinds, deletion.Object.GroupVersionKind().GroupKind(), snapshotPolicyKind.GroupKind())
 	}
@@ -84,10 +90,6 @@ func (p *pruning) lose(format string, values ...any) {
 
 func (p *pruning) block(object *unstructured.Unstructured, reason, message string) {
 	p.blocked = append(p.blocked, PendingObject{Object: objectName(object), Outcome: string(plan.Blocked), Reason: reason, Message: message})
-}
-
-func (p *pruning) hasKind(kind schema.GroupVersionKind) bool {
-	return slices.ContainsFunc(p.objects, func(object *unstructured.Unstructured) bool { return isKind(object, kind.GroupKind()) })
 }
 
 // goesWithCluster reports whether an object is a pruned Cluster, or a part of one.
@@ -132,13 +134,11 @@ func (s *Simulator) prune(ctx context.Context, deletions []Deletion) error {
 	for _, object := range p.objects {
 		s.addLossesOf(object)
 	}
-	before := s.protections()
 	for _, object := range p.objects {
 		if err := s.Store.Delete(ctx, object); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("delete %s from the copy: %w", objectName(object), err)
 		}
 	}
-	s.addEndedProtections(before)
 	return nil
 }
 

@@ -4,8 +4,10 @@ package simulate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -52,8 +54,9 @@ func (s *Simulator) protections() map[types.NamespacedName]protectedBy {
 	return all
 }
 
-// addEndedProtections compares the policies of each Cluster before and after the deletions. A renamed policy ends none.
-func (s *Simulator) addEndedProtections(before map[types.NamespacedName]protectedBy) {
+// addEndedProtections compares the policies of each Cluster before and after the files. A deletion, a mistyped selector and a lost label
+// all end some; a renamed policy ends none.
+func (s *Simulator) addEndedProtections(f *Forecast, before map[types.NamespacedName]protectedBy) {
 	p, after := &s.pruned, s.protections()
 	var ended, changed byCluster
 	for _, cluster := range s.clusterObjects() {
@@ -70,10 +73,14 @@ func (s *Simulator) addEndedProtections(before map[types.NamespacedName]protecte
 		} {
 			if one.had != "" && one.has == "" {
 				ended.add(cluster, fmt.Sprintf("the %s end with %s %s; %s.", one.protection, one.kind, one.had, one.effect))
-			} else if one.had != "" && one.had != one.has {
+			} else if one.had != "" && one.had != one.has && p.hasKind(one.kind) {
 				changed.add(cluster, fmt.Sprintf("after the deletion of a %s, the %s depend only on %s.", one.kind, one.protection, one.has))
 			}
 		}
 	}
-	p.losses, p.warnings = append(p.losses, ended.lines()...), append(p.warnings, changed.lines()...)
+	f.Losses, f.Warnings = append(f.Losses, ended.lines()...), append(f.Warnings, changed.lines()...)
+}
+
+func (p *pruning) hasKind(kind string) bool {
+	return slices.ContainsFunc(p.objects, func(object *unstructured.Unstructured) bool { return object.GetKind() == kind })
 }

@@ -149,8 +149,12 @@ func (r *repository) plan(next files) Forecast {
 	}
 	options := forecastOptions(r.t, r.Simulator, nil, texts...)
 	options.Controllers, options.Deletions = settingsControllers(), r.deletionsOf(r.t, pruned...)
-	if _, rebased := Rebases(options.DryRuns); len(rebased) > 0 {
-		effects, err := ForecastClasses(r.t.Context(), options, nil)
+	classes, err := AffectedClasses(r.t.Context(), r.Store, options.DryRuns, options.Deletions...)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	if _, rebased := Rebases(options.DryRuns); len(classes)+len(rebased) > 0 {
+		effects, err := ForecastClasses(r.t.Context(), options, classes)
 		if err != nil {
 			r.t.Fatal(err)
 		}

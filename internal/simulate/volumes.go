@@ -15,7 +15,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -61,7 +60,7 @@ func (s *Simulator) volumePolicies() (policies []storagev1.VolumePolicy) {
 	return policies
 }
 
-// addVolumePolicies names the backups that applied policies end, and the policies that an older one overrules.
+// addVolumePolicies names the applied policies that an older one overrules.
 func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
 	for _, run := range runs {
 		applied := storagev1.VolumePolicy{}
@@ -73,9 +72,7 @@ func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
 		}
 		for _, cluster := range s.clusterObjects() {
 			own, key := cmp.Or(volumetasks.PolicyOf(s.volumePolicies(), cluster), &storagev1.VolumePolicy{}), client.ObjectKeyFromObject(cluster)
-			if own.Spec.Backups == nil && conditions.Find(cluster.Status.Conditions, storagev1.VolumeBackupsCurrentCondition) != nil {
-				forecast.Losses = append(forecast.Losses, fmt.Sprintf("Cluster %s gets no more backups of its volumes.", key))
-			} else if own.Name != applied.Name && volumetasks.PolicyOf([]storagev1.VolumePolicy{applied}, cluster) != nil {
+			if own.Name != applied.Name && volumetasks.PolicyOf([]storagev1.VolumePolicy{applied}, cluster) != nil {
 				s.moveWarnings = append(s.moveWarnings, fmt.Sprintf("VolumePolicy %s has no effect on Cluster %s; change the older %s instead.", applied.Name, key,
 					own.Name))
 			}
@@ -88,7 +85,7 @@ func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
 func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
 	policies := s.volumePolicies()
 	policy := settings.VolumePolicy(volumetasks.PolicyOf(policies, cluster), cluster)
-	if len(policies) == 0 && policy == nil && !s.pruned.hasKind(volumetasks.PolicyKind) {
+	if len(policies) == 0 && policy == nil && !s.pruned.hasKind(volumetasks.PolicyKind.Kind) {
 		return nil
 	}
 	moves := cmp.Or(policy, &storagev1.VolumePolicy{}).Spec.MoveWithRollouts
