@@ -31,7 +31,20 @@ var soakOperations = []soakStep{
 	{name: "volume-backup", do: both(typed("slipway volume backup data-db-0; slipway volume restore copy --from-claim data-db-0"), inCluster("delete pvc copy"))},
 	{name: "volume-freeze", since: 61, do: undisturbed(func(s *soak, _ *testhosts.Host) { s.backUp() }), harmless: true},
 	{name: "volume-drill", since: 61, do: undisturbed(typed("slipway volume drill")), harmless: true},
+	{name: "settings-pruned", since: 121, do: undisturbed(typed(pruneAndRevert)), harmless: true},
 }
+
+// pruneAndRevert deletes all settings and brings them back in time, and then prunes an exception.
+const pruneAndRevert = `set -e
+kubectl get clustersettings -o yaml >settings.yaml
+kubectl delete clustersettings --all; sleep 2
+slipway apply -f settings.yaml --yes --force-conflicts --wait=2m
+echo '{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: exception},
+  spec: {clusterName: prod, priority: 1, resetOnRemoval: true, updateStrategy: InPlaceOnly, volumes: {allowOutage: false}}}' >exception.yaml
+slipway apply -f exception.yaml --yes --wait=2m
+slipway describe cluster prod | grep ClusterSettings/exception
+kubectl delete -f exception.yaml
+timeout 120 sh -c 'while slipway describe cluster prod | grep ClusterSettings/exception; do sleep 2; done'`
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
 
