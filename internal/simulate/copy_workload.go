@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // copyWorkload copies an initialized workload cluster, or infers its state from its Machines if it
@@ -34,7 +35,7 @@ func (s *Simulator) copyWorkload(ctx context.Context, source engine.Workloads, c
 	if err != nil {
 		return err
 	}
-	c.endpoint = cluster.Spec.ControlPlaneEndpoint
+	c.endpoint = fixed.Endpoint(cluster)
 	c.original = &original{scopes: map[schema.GroupVersionKind]scope{}, looked: map[apistore.Query]bool{}}
 	var clusterMachines []*clusterv1.Machine
 	for _, machine := range s.machineObjects() {

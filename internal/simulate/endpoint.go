@@ -8,13 +8,14 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // reachableAt reports whether the workload cluster answers at the endpoint in its Cluster's spec. It
 // answers where the infrastructure provides the endpoint, and where it answered at the start. Host
 // names are assumed to resolve to it.
 func (s *Simulator) reachableAt(c *workloadCluster, cluster *clusterv1.Cluster) bool {
-	given := cluster.Spec.ControlPlaneEndpoint
+	given := fixed.Endpoint(cluster)
 	address, err := netip.ParseAddr(given.Host)
 	if err != nil || given == c.endpoint || !cluster.Spec.InfrastructureRef.IsDefined() {
 		return true

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -46,6 +47,10 @@ func (o topologyObjects) fingerprint(cluster *clusterv1.Cluster) string {
 		}
 		dropHistory(content)
 		delete(mapAt(content, "spec"), "controlPlaneEndpoint")
+		if record, found := fixed.Of(object); found {
+			asSpecified := record.Endpoint == cluster.Spec.ControlPlaneEndpoint
+			mapAt(content, "metadata", "annotations")[fixed.Annotation] = []any{record.Network, record.Label, asSpecified}
+		}
 		if ref := cluster.Spec.ControlPlaneRef; object.GetKind() == ref.Kind && topology.SpecHash(object) != "" {
 			mapAt(content, "metadata", "annotations")[topology.SpecHashAnnotation] = true // it covers names, and the spec itself is compared
 		}

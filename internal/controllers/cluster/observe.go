@@ -48,6 +48,8 @@ type Snapshot struct {
 	Machines    []*clusterv1.Machine
 	// Connection is the state of the connection to the workload cluster.
 	Connection engine.Probe
+	// Uploaded is set only if the Cluster needs a record of its fixed fields.
+	Uploaded *Uploaded
 	// Addons is nil if they are not followed.
 	Addons *addons.View
 	// Webhook refuses new Pods. It is empty if none does, and nil if that is unknown.
@@ -112,6 +114,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	}
 	if workloads := reader.Workloads(); workloads != nil && cluster.Spec.ControlPlaneEndpoint.IsValid() && cluster.DeletionTimestamp == nil {
 		snapshot.Connection = workloads.Probe(key)
+		snapshot.Uploaded = observeUploaded(ctx, workloads, snapshot)
 		if inspector, inspects := workloads.(engine.Inspector); inspects && runsPods(snapshot) {
 			snapshot.Addons = new(inspector.Addons(key))
 		}

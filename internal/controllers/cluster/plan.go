@@ -69,6 +69,12 @@ func decide(s state) plan.Decision {
 		}
 		return plan.Act(reason, "", kubeconfig)
 	}
+	if record := recordFixed(s); record != nil {
+		return plan.Act("RecordingNetwork", "", record)
+	}
+	if reason, message := fixedProblem(s); message != "" {
+		return plan.Block(reason, message)
+	}
 	return progress(s)
 }
 

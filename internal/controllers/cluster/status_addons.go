@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -56,7 +57,7 @@ func addonsCondition(s state) (_ *metav1.Condition, recheck time.Time) {
 
 // expectedAddons returns the add-ons whose absence is a fault.
 func expectedAddons(s state) (names []string) {
-	if s.Cluster.Labels[hosts.NetworkLabel] == hosts.DefaultNetwork {
+	if fixed.Labels(s.Cluster)[hosts.NetworkLabel] == hosts.DefaultNetwork {
 		names = append(names, addons.Network)
 	}
 	if s.controlPlane == nil || s.controlPlane.GetKind() != "KubeadmControlPlane" {

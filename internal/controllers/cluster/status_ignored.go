@@ -39,12 +39,15 @@ func fieldsIgnoredCondition(s state) []metav1.Condition {
 	for _, pool := range s.Pools {
 		collect(poolKind.Kind, pool.Name, &pool.Spec.Template.Spec, pool.Status.Conditions)
 	}
-	if len(examples) == 0 {
-		return nil
-	}
 	var lines []string
+	if _, message := fixedProblem(s); message != "" {
+		lines = append(lines, message)
+	}
 	for _, sentence := range slices.Sorted(maps.Keys(examples)) {
 		lines = append(lines, examples[sentence]+": "+sentence)
+	}
+	if len(lines) == 0 {
+		return nil
 	}
 	const most = 5
 	return []metav1.Condition{conditions.True(clusterv1.FieldsIgnoredCondition, "NoEffect", plan.JoinFirst(lines, most, "\n"))}

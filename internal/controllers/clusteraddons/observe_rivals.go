@@ -19,12 +19,13 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 func (v survey) inspectNetwork(ctx context.Context, found *Found) error {
 	err := v.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: addons.Network}, &appsv1.DaemonSet{})
 	// A user with another network has also removed the other objects, or the label.
-	lost := len(found.Objects) > 0 && v.cluster.Labels[hosts.NetworkLabel] == hosts.DefaultNetwork && !effective.Of(v.cluster).OwnNetwork.Or(true)
+	lost := len(found.Objects) > 0 && fixed.Labels(v.cluster)[hosts.NetworkLabel] == hosts.DefaultNetwork && !effective.Of(v.cluster).OwnNetwork.Or(true)
 	if apierrors.IsNotFound(err) && !lost {
 		found.Rival = "the cluster does not run Slipway's Pod network"
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -274,5 +275,5 @@ func observeSet(ctx context.Context, reader engine.Reader, key engine.Key) (SetS
 // selects returns false for an empty selector.
 func selects(set *addonsv1.ClusterResourceSet, cluster *clusterv1.Cluster) bool {
 	selector, err := metav1.LabelSelectorAsSelector(&set.Spec.ClusterSelector)
-	return err == nil && !selector.Empty() && selector.Matches(labels.Set(cluster.Labels))
+	return err == nil && !selector.Empty() && selector.Matches(labels.Set(fixed.Labels(cluster)))
 }

@@ -5,6 +5,7 @@ package clustersettings
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -105,16 +106,17 @@ func (s ClusterSnapshot) createSuccessors() (actions []plan.Action) {
 }
 
 func (s ClusterSnapshot) setRanges() []plan.Action {
+	if at := settings.RangesToRelease(s.Cluster); at >= 0 {
+		entry := fmt.Sprint("/metadata/managedFields/", at)
+		return []plan.Action{plan.Patch{Ref: plan.RefTo(clusterKind, s.Cluster), Reason: "users may replace its default ranges", Operations: []plan.PatchOperation{
+			{Op: "test", Path: entry + "/manager", Value: settings.RangesManager},
+			{Op: "test", Path: entry + "/operation", Value: string(metav1.ManagedFieldsOperationUpdate)}, {Op: "remove", Path: entry},
+		}}}
+	}
 	if !settings.LacksRanges(s.Cluster) {
 		return nil
 	}
-	ranges := s.Cluster.Spec.ClusterNetwork
-	if len(ranges.Pods.CIDRBlocks) == 0 {
-		ranges.Pods.CIDRBlocks = []string{builtin.PodCIDR}
-	}
-	if len(ranges.Services.CIDRBlocks) == 0 {
-		ranges.Services.CIDRBlocks = []string{builtin.ServiceCIDR}
-	}
+	ranges := settings.WithRanges(s.Cluster)
 	return []plan.Action{plan.Patch{Ref: plan.RefTo(clusterKind, s.Cluster), Reason: "its class has default ranges", Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/uid", Value: string(s.Cluster.UID)},
 		{Op: "test", Path: "/metadata/generation", Value: s.Cluster.Generation}, {Op: "add", Path: "/spec/clusterNetwork", Value: ranges},

@@ -105,8 +105,13 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	if err != nil {
 		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
 	}
+	c := &changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}
+	refusal, warnings := c.checkValues(wanted)
+	if refusal != "" {
+		return c.scaleOnly(wanted, refusal), found
+	}
 	const mostWarnings = 5
-	found.warning = plan.JoinFirst(wanted.Warnings, mostWarnings, "; ")
+	found.warning = plan.JoinFirst(append(warnings, wanted.Warnings...), mostWarnings, "; ")
 	if input.Draft {
 		// BeforeClusterCreate gets the Cluster with its defaults.
 		if store := storeVariables(s.Cluster, wanted.Variables); store != nil {
@@ -114,7 +119,7 @@ func decide(s Snapshot) (plan.Decision, findings) {
 		}
 		return withHook(plan.Decision{}, found.hook), found
 	}
-	decided := decideChanges(&changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}, wanted)
+	decided := decideChanges(c, wanted)
 	if found.held && decided.Outcome.Reason == clusterv1.ClusterUpgradingReason {
 		decided = *s.Gate.Hold()
 		decided.Outcome.Message = upgradeMessage(found.Upgrade)

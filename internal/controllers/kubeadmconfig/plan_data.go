@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -167,8 +168,8 @@ func blockInvalidConfiguration(s Snapshot, err error) plan.Decision {
 }
 
 func renderInput(s Snapshot, step bootstrap.Step, token credentials.Token) bootstrap.Input {
-	endpoint := s.Cluster.Spec.ControlPlaneEndpoint
-	network := s.Cluster.Spec.ClusterNetwork
+	endpoint := fixed.Endpoint(s.Cluster)
+	network := fixed.Network(s.Cluster)
 	in := bootstrap.Input{
 		Spec: s.Config.Spec, Step: step, ClusterName: s.Cluster.Name, KubernetesVersion: kubernetesVersion(s),
 		ControlPlaneVersion: s.ControlPlaneVersion, ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port),

@@ -12,6 +12,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -30,7 +31,8 @@ func createsCertificates(s Snapshot) bool {
 }
 
 func serverURL(s Snapshot) string {
-	return credentials.ServerURL(s.Cluster.Spec.ControlPlaneEndpoint.Host, s.Cluster.Spec.ControlPlaneEndpoint.Port)
+	endpoint := fixed.Endpoint(s.Cluster)
+	return credentials.ServerURL(endpoint.Host, endpoint.Port)
 }
 
 // ensureCertificates creates or adopts the key pairs, or explains why one cannot be used; nil when all can.

@@ -7,12 +7,13 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // settingsProblem returns the first setting that kubeadm would refuse on a new machine.
 func settingsProblem(s *state, step bootstrap.Step) error {
-	endpoint, network := s.Cluster.Spec.ControlPlaneEndpoint, s.Cluster.Spec.ClusterNetwork
+	endpoint, network := fixed.Endpoint(s.Cluster), fixed.Network(s.Cluster)
 	problem := bootstrap.Check("spec.kubeadmConfigSpec", bootstrap.Input{
 		Spec: s.ControlPlane.Spec.KubeadmConfigSpec, Step: step, KubernetesVersion: s.ControlPlane.Spec.Version,
 		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port), OnHost: hardening.OnHosts(s.Cluster),

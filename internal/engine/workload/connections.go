@@ -23,6 +23,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // Options are the dependencies of Connections.
@@ -231,7 +232,7 @@ func (c *Connections) clusterEndpoint(ctx context.Context, key engine.Key) clust
 	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil {
 		return clusterv1.APIEndpoint{}
 	}
-	return cluster.Spec.ControlPlaneEndpoint
+	return fixed.Endpoint(cluster)
 }
 
 // rotatesAuthorities reports whether the authorities of a cluster are being rotated, or were until a moment ago. Reading the

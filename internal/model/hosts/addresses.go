@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // Network has the objects that can use an address.
@@ -98,7 +99,7 @@ func (n Network) CheckAddresses(cluster *clusterv1.Cluster, site, endpoint, addr
 	if err != nil {
 		return "", err
 	}
-	blocks := cluster.Spec.ClusterNetwork
+	blocks := fixed.Network(cluster)
 	balancers, endpoints := n.others(cluster, site)
 	ofHosts, subnets := n.ofHosts(cluster, site)
 	uses := slices.Concat(usesOf("the cluster's endpoint", endpoint), usesOf("the range of Pods", blocks.Pods.CIDRBlocks...),

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // VirtualIPMustBeFree ends the refusal of an endpoint that a Host has.
@@ -17,7 +18,7 @@ const VirtualIPMustBeFree = "a virtual IP must be free"
 
 // APIServerPort returns the port on which the API servers of a Cluster listen.
 func APIServerPort(cluster *clusterv1.Cluster) int32 {
-	return cmp.Or(cluster.Spec.ClusterNetwork.APIServerPort, 6443)
+	return cmp.Or(fixed.Network(cluster).APIServerPort, 6443)
 }
 
 // Endpoint returns the endpoint of a cluster with its defaults. Its host is empty if neither object has one.

@@ -9,6 +9,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // FixedControlPlane is the consequence of the endpoint type Host.
@@ -75,7 +76,7 @@ func (n Need) explainFixed(all []hostsv1.Host) string {
 
 // IsEndpoint reports whether the endpoint of a cluster leads directly to one Machine on a Host.
 func IsEndpoint(cluster *clusterv1.Cluster, machine *clusterv1.Machine) bool {
-	endpoint := cluster.Spec.ControlPlaneEndpoint
+	endpoint := fixed.Endpoint(cluster)
 	return machine.Spec.ClusterName == cluster.Name && machines.IsControlPlane(machine) && machine.Spec.InfrastructureRef.Kind == MachineKind.Kind &&
 		endpoint.Port == APIServerPort(cluster) &&
 		slices.ContainsFunc(machine.Status.Addresses, func(address clusterv1.MachineAddress) bool { return address.Address == endpoint.Host })

@@ -14,6 +14,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // ClosesPorts reports whether only the nodes of a Cluster may reach its internal ports.
@@ -28,7 +29,7 @@ func MayOpen(host *hostsv1.Host) bool {
 
 // PodRanges returns those of IPv4.
 func PodRanges(cluster *clusterv1.Cluster) (ranges []netip.Prefix) {
-	for _, block := range prefixes(cluster.Spec.ClusterNetwork.Pods.CIDRBlocks) {
+	for _, block := range prefixes(fixed.Network(cluster).Pods.CIDRBlocks) {
 		if block.Addr().Is4() {
 			ranges = append(ranges, block.Masked())
 		}

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
@@ -48,7 +49,7 @@ type Need struct {
 // NeedOf returns the requirements of a machine of a cluster.
 func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
-	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
+	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), fixed.Labels(cluster)[NetworkLabel] == DefaultNetwork
 	need.site = infrastructure.Site
 	// The manifest with policies names a series of agents that all have the tunnel. They stay when policies are disabled.
 	need.oneNetwork = need.defaultNetwork && !effective.Of(cluster).NetworkPolicies.IsSet() && !keys.Switch(cluster, SubnetsAnnotation, false)
@@ -63,7 +64,8 @@ func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, 
 			need.VirtualIP = need.endpoint
 		}
 	}
-	need.Ranges = prefixes(slices.Concat(cluster.Spec.ClusterNetwork.Pods.CIDRBlocks, cluster.Spec.ClusterNetwork.Services.CIDRBlocks))
+	network := fixed.Network(cluster)
+	need.Ranges = prefixes(slices.Concat(network.Pods.CIDRBlocks, network.Services.CIDRBlocks))
 	return need
 }
 

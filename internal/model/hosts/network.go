@@ -9,10 +9,11 @@ import (
 	"slices"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
 // NetworkLabel on a Cluster selects Slipway's Pod network by the value DefaultNetwork.
-const NetworkLabel, DefaultNetwork = "cni", "default"
+const NetworkLabel, DefaultNetwork = fixed.NetworkLabel, fixed.DefaultNetwork
 
 // SubnetsAnnotation on a Cluster, with the value "true", states that all agents of its Pod network can tunnel, so it takes Hosts of any subnet.
 const SubnetsAnnotation = "slipway.dev/several-subnets"

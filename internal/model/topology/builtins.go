@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -35,14 +36,14 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels, annotations map[string]
 			"classRef": map[string]any{"name": topology.ClassRef.Name, "namespace": namespace},
 		},
 	}
-	network := map[string]any{}
-	if domain := cluster.Spec.ClusterNetwork.ServiceDomain; domain != "" {
+	network, inEffect := map[string]any{}, fixed.Network(cluster)
+	if domain := inEffect.ServiceDomain; domain != "" {
 		network["serviceDomain"] = domain
 	}
-	if services := cluster.Spec.ClusterNetwork.Services.CIDRBlocks; len(services) > 0 {
+	if services := inEffect.Services.CIDRBlocks; len(services) > 0 {
 		network["services"] = anyList(services)
 	}
-	if pods := cluster.Spec.ClusterNetwork.Pods.CIDRBlocks; len(pods) > 0 {
+	if pods := inEffect.Pods.CIDRBlocks; len(pods) > 0 {
 		network["pods"] = anyList(pods)
 	}
 	values["network"] = network

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // controlPlane adds the control plane with its template of machines and its health check.
@@ -24,7 +25,7 @@ func (b *builder) controlPlane(objects *Objects) error {
 	if err != nil {
 		return err
 	}
-	metadata := mergeMetadata(class.Metadata, topology.Metadata)
+	metadata := mergeMetadata(mergeMetadata(class.Metadata, builtin.MachineMetadata(b.Cluster, values)), topology.Metadata)
 	builtins := map[string]any{"version": b.Versions.ControlPlane, "name": name, "metadata": metadataBuiltins(b.controlPlaneMetadata(metadata))}
 	if topology.Replicas != nil {
 		builtins["replicas"] = int64(*topology.Replicas)

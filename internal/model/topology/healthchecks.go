@@ -5,11 +5,13 @@ package topology
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines/health"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // healthSettings are the health check of a control plane or of workers, in a class or in a Cluster.
@@ -39,6 +41,10 @@ func (b *builder) controlPlaneHealthCheck(name string) *unstructured.Unstructure
 	own := controlPlaneSettings(topology.Checks, topology.Remediation)
 	if own.describesCheck() && !b.Class.Spec.ControlPlane.MachineInfrastructure.TemplateRef.IsDefined() {
 		b.warn("the health check of the control plane has no effect, because ClusterClass %s gives it no machines: remove it", b.Class.Name)
+	}
+	// A class can only state a fixed number or a percentage, and no percentage gives 1 for one machine and 2 for five.
+	if limit := &class.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo; builtin.IsCurrent(b.Cluster) && ptr.Equal(*limit, new(intstr.FromInt32(1))) {
+		*limit = new(intstr.FromInt32(builtin.RepairLimit(ptr.Deref(b.Cluster.Spec.Topology.ControlPlane.Replicas, 1))))
 	}
 	selected := map[string]string{clusterv1.MachineControlPlaneLabel: "", clusterv1.ClusterTopologyOwnedLabel: ""}
 	return b.healthCheck("the control plane", name, selected, controlPlaneSettings(class.Checks, class.Remediation), own, topology.Enabled)

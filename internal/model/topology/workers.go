@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // deploymentWorkers returns the objects of one MachineDeployment.
@@ -36,7 +37,7 @@ func (b *builder) deploymentWorkers(position int) (Workers, error) {
 	if err != nil {
 		return Workers{}, err
 	}
-	metadata := workersMetadata(class.Metadata, topology.Metadata)
+	metadata := workersMetadata(mergeMetadata(class.Metadata, builtin.MachineMetadata(b.Cluster, values)), topology.Metadata)
 	b.checkAutoscaler(group, topology.Replicas, metadata)
 	builtins := b.workersBuiltins(group, topology.Class, name, topology.Replicas, metadata)
 	values = withBuiltins(values, b.builtins, "machineDeployment", builtins)

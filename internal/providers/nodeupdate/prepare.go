@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
@@ -71,7 +72,7 @@ func (o Operator) readInput(ctx context.Context, machine *clusterv1.Machine, pre
 	if err := o.Objects.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}, cluster); err != nil {
 		return bootstrap.Input{}, err
 	}
-	endpoint, network := cluster.Spec.ControlPlaneEndpoint, cluster.Spec.ClusterNetwork
+	endpoint, network := fixed.Endpoint(cluster), fixed.Network(cluster)
 	in := bootstrap.Input{
 		Spec: prepare.New, Step: bootstrap.JoinWorker, ClusterName: cluster.Name, KubernetesVersion: prepare.To, OnHost: hardening.OnHosts(cluster),
 		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port), Secrets: map[bootstrap.SecretKey][]byte{},

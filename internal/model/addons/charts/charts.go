@@ -15,6 +15,7 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
@@ -38,7 +39,7 @@ func ForeignCRD(crd metav1.Object) bool {
 // Selects reports whether a chart is for a Cluster.
 func Selects(chart *helmv1.HelmChartProxy, cluster metav1.Object) bool {
 	selector, err := metav1.LabelSelectorAsSelector(&chart.Spec.ClusterSelector)
-	return err == nil && chart.Namespace == cluster.GetNamespace() && selector.Matches(labels.Set(cluster.GetLabels()))
+	return err == nil && chart.Namespace == cluster.GetNamespace() && selector.Matches(labels.Set(fixed.Labels(cluster)))
 }
 
 // ChartOf returns the name of a release's HelmChartProxy; empty if it has none.

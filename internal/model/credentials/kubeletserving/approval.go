@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 )
 
@@ -52,7 +53,7 @@ type Rules struct {
 
 // NewRules takes the Machines of a cluster; controlPlane may be nil.
 func NewRules(cluster *clusterv1.Cluster, controlPlane *controlplanev1.KubeadmControlPlane, all []clusterv1.Machine) Rules {
-	r := Rules{byNode: map[string][]*clusterv1.Machine{}, api: []string{canonical(cluster.Spec.ControlPlaneEndpoint.Host)}}
+	r := Rules{byNode: map[string][]*clusterv1.Machine{}, api: []string{canonical(fixed.Endpoint(cluster).Host)}}
 	if controlPlane != nil {
 		config := controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration
 		endpoint := config.ControlPlaneEndpoint
@@ -63,7 +64,7 @@ func NewRules(cluster *clusterv1.Cluster, controlPlane *controlplanev1.KubeadmCo
 			r.api = append(r.api, canonical(name))
 		}
 	}
-	blocks := cluster.Spec.ClusterNetwork.Services.CIDRBlocks
+	blocks := fixed.Network(cluster).Services.CIDRBlocks
 	if len(blocks) == 0 {
 		blocks = []string{"10.96.0.0/12"} // kubeadm's default
 	}

@@ -56,6 +56,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/class-revision-done", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/etcd-restore", On: "Cluster", Role: Record, Type: object, WasInPatches: true},
 	{Name: "etcd.slipway.dev/snapshots", On: "Cluster", Role: Record, Type: object},
+	{Name: "slipway.dev/fixed-fields", On: "Cluster", Role: Record, Type: object},
 	{Name: "slipway.dev/images", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/moves", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/provided-addresses", On: "Cluster", Role: Record, Type: text},

@@ -40,7 +40,7 @@ type policy struct {
 // Objects returns the policies with their bindings.
 func Objects() []client.Object {
 	return slices.Concat(
-		versionPolicy().objects(), kindsPolicy().objects(), pinsPolicy().objects(),
+		versionPolicy().objects(), kindsPolicy().objects(), pinsPolicy().objects(), referencesPolicy().objects(),
 		fitPolicy("slipway-topology", admissionv1.Deny, isStrict).objects(),
 		fitPolicy("slipway-topology-warnings", admissionv1.Warn, "!"+isStrict).objects(),
 	)

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
@@ -66,6 +67,20 @@ func kindsPolicy() policy {
 		},
 		validations: []admissionv1.Validation{none("lost", "Clusters of this class use other kinds",
 			`"Clusters of this class have a " + variables.before[x] + ", which cannot become a " + variables.after[x] + ": create another ClusterClass for new Clusters"`)},
+	}
+}
+
+// referencesPolicy keeps a running Cluster with its infrastructure and control plane. Another control plane would start an empty cluster.
+func referencesPolicy() policy {
+	return policy{
+		name: "slipway-cluster-references", resource: "clusters", action: admissionv1.Deny,
+		match: `object.metadata.generation != oldObject.metadata.generation &&
+			oldObject.metadata.?annotations[?"` + fixed.Annotation + `"].hasValue() && ` + isActive,
+		variables: []admissionv1.Variable{variable("changed", `["infrastructureRef", "controlPlaneRef"].filter(f,
+			f in dyn(oldObject.spec) && f in dyn(object.spec) && dyn(oldObject.spec)[f] != dyn(object.spec)[f])`)},
+		validations: []admissionv1.Validation{none("changed", "the references of a running Cluster cannot change",
+			`"spec." + x + " of a running Cluster cannot change: set it back to " + string(dyn(oldObject.spec)[x].kind) + " " + string(dyn(oldObject.spec)[x].name) +
+			", or create another Cluster"`)},
 	}
 }
 

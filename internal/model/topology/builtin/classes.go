@@ -78,7 +78,7 @@ func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
 	var text strings.Builder
 	utilruntime.Must(template.Must(template.New("").Delims("<<", ">>").Parse(source)).Execute(&text, map[string]any{
 		"name": name, "prefix": prefix, "hosts": latest == Hosts, "containers": latest == Containers, "memory": latest == Memory,
-		"components": []string{"apiServer", "controllerManager", "scheduler"},
+		"machineLabel": machineLabel.String(), "components": []string{"apiServer", "controllerManager", "scheduler"},
 	}))
 	for document := range strings.SplitSeq(text.String(), "\n---\n") {
 		object := &unstructured.Unstructured{}

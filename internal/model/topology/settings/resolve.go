@@ -117,9 +117,3 @@ func Share(object *configv1.ClusterSettings, recorded, wanted Values) Values {
 	}
 	return next
 }
-
-// LacksRanges reports whether a new Cluster of a built-in class still needs the default ranges for Pods or Services.
-func LacksRanges(cluster *clusterv1.Cluster) bool {
-	network := cluster.Spec.ClusterNetwork
-	return builtin.ClassOf(cluster) != "" && IsNew(cluster) && (len(network.Pods.CIDRBlocks) == 0 || len(network.Services.CIDRBlocks) == 0)
-}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -33,7 +34,8 @@ func (emptyReader) Get(context.Context, client.ObjectKey, client.Object, ...clie
 
 func ofBuiltin(t *testing.T, name string, r Request, chosen ClassChoices) (Spec, *clusterv1.Cluster, topology.Objects) {
 	t.Helper()
-	r.Namespace, r.Name, r.Version, r.ControlPlanes, r.Workers, r.PodCIDR, r.ServiceCIDR = "a", "b", "v1.37.3", 3, 1, DefaultPodCIDR, DefaultServiceCIDR
+	r.Namespace, r.Name, r.Version, r.Workers, r.PodCIDR, r.ServiceCIDR = "a", "b", "v1.37.3", 1, DefaultPodCIDR, DefaultServiceCIDR
+	r.ControlPlanes = cmp.Or(r.ControlPlanes, 3)
 	class := &clusterv1.ClusterClass{}
 	spec, values, err := r.ValidateForClass(name, func(flag string) bool { return flag != "provider" })
 	err = cmp.Or(err, WithBuiltin(emptyReader{}).Get(t.Context(), client.ObjectKey{Namespace: "a", Name: name}, class))
@@ -60,6 +62,16 @@ func TestBuiltinClassesHaveTheDefaultsOfTheCommand(t *testing.T) {
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(objects.ControlPlane.Object, got); err != nil ||
 			!reflect.DeepEqual(got.Spec.KubeadmConfigSpec, want.Spec.KubeadmConfigSpec) || hardening.Requested(got) != hardening.Requested(want) {
 			t.Errorf("%s: %v: %v", name, objects.ControlPlane, err)
+		}
+		for _, request.ControlPlanes = range []int{1, 3, 5, 7} {
+			spec, _, objects := ofBuiltin(t, name, request, ClassChoices{})
+			for i, object := range []*unstructured.Unstructured{objects.ControlPlaneHealthCheck, objects.Workers[0].HealthCheck} {
+				got, want := &clusterv1.MachineHealthCheck{}, healthCheckManifests(spec)[i]
+				if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, got); err != nil ||
+					!reflect.DeepEqual(got.Spec.Remediation, want.Spec.Remediation) || !reflect.DeepEqual(got.Spec.Checks, want.Spec.Checks) {
+					t.Errorf("%s with %d control planes has %s, and the command %s: %v", name, request.ControlPlanes, valueText(got.Spec), valueText(want.Spec), err)
+				}
+			}
 		}
 		cluster.Labels, cluster.Annotations = nil, nil
 		if values, err := settings.Resolve(nil, cluster); !slices.Equal(addons.Selection(values.On(cluster)), addons.Selection(ClusterManifest(spec))) {

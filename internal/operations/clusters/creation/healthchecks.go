@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // Replacing a machine that only starts slowly costs more than the delay of a repair. After a restart of the host or a night's
@@ -27,8 +28,8 @@ func healthCheckManifests(p Spec) []*clusterv1.MachineHealthCheck {
 	controlPlane := metav1.LabelSelector{MatchLabels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}
 	workers := metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: clusterv1.MachineControlPlaneLabel, Operator: metav1.LabelSelectorOpDoesNotExist}}}
 	return []*clusterv1.MachineHealthCheck{
-		// As many as etcd tolerates. The KubeadmControlPlane replaces them one by one, and never the only one.
-		healthCheckManifest(p, "control-plane", controlPlane, max(int(p.ControlPlanes-1)/2, 1)),
+		// The KubeadmControlPlane replaces them one by one, and never the only one.
+		healthCheckManifest(p, "control-plane", controlPlane, int(builtin.RepairLimit(p.ControlPlanes))),
 		healthCheckManifest(p, "workers", workers, 1),
 	}
 }

@@ -97,6 +97,7 @@ var advisersByEvent = map[string]adviser{
 	"InvalidStrategy": Advisor.forWrongField, "InvalidVersion": Advisor.forWrongField, "InvalidStartupJitter": Advisor.forWrongField,
 	"InvalidEndpoint": Advisor.forWrongField, "EndpointDiffers": Advisor.forWrongField, "SelectorChanged": Advisor.forWrongField,
 	"KubernetesVersionSkew": Advisor.forWrongField, "KubeadmVersionSkew": Advisor.forKubeadmSkew, "VersionDowngrade": Advisor.forWrongField,
+	"NetworkDiffers": Advisor.forWrongField,
 	"VersionSkipped": Advisor.forWrongField, "SurgeNeeded": Advisor.forWrongField, "TooManyReplicas": Advisor.forWrongField,
 	"CertificateMissing": Advisor.forSecret, "InvalidCertificate": Advisor.forSecret, "KubeconfigMissing": Advisor.forSecret,
 	"InvalidKubeconfig": Advisor.forSecret, "KubeconfigNotRenewable": Advisor.forSecret,

@@ -11,6 +11,7 @@ import (
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
@@ -35,7 +36,7 @@ func desiredBackends(s state) []containers.Backend {
 		active := machine != nil && machine.DeletionTimestamp == nil && !slices.Contains(s.LeavingMachines, machine.Name)
 		backend := containers.Backend{
 			Name: container.Key.Name, Address: container.Address.String(), Weight: desiredWeight(machine),
-			Port: int(cmp.Or(s.Cluster.Spec.ClusterNetwork.APIServerPort, containers.APIServerPort)),
+			Port: int(cmp.Or(fixed.Network(s.Cluster).APIServerPort, containers.APIServerPort)),
 		}
 		switch {
 		case joined && active:

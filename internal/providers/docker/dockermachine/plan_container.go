@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -82,7 +83,7 @@ func machineSpec(s Snapshot) containers.MachineSpec {
 		Key: keyOf(s.DockerMachine), Cluster: keyOf(s.Cluster), OwnerUID: string(lifecycle.FirstUID(s.DockerMachine)), Role: role,
 		Image: cmp.Or(s.DockerMachine.Spec.CustomImage, containers.NodeImage(s.Machine.Spec.Version)), FailureDomain: hosts.FailureDomain(s.Machine, s.DockerMachine),
 		NoProxy:    directAddresses(s.Cluster),
-		IPFamilies: containers.IPFamilies(slices.Concat(serviceNetworks(s.Cluster), s.Cluster.Spec.ClusterNetwork.Pods.CIDRBlocks)),
+		IPFamilies: containers.IPFamilies(slices.Concat(serviceNetworks(s.Cluster), fixed.Network(s.Cluster).Pods.CIDRBlocks)),
 	}
 	for _, mount := range s.DockerMachine.Spec.ExtraMounts {
 		spec.Mounts = append(spec.Mounts, containers.Mount{HostPath: mount.HostPath, ContainerPath: mount.ContainerPath, ReadOnly: mount.Readonly})
@@ -91,7 +92,7 @@ func machineSpec(s Snapshot) containers.MachineSpec {
 }
 
 func serviceNetworks(cluster *clusterv1.Cluster) []string {
-	if stated := cluster.Spec.ClusterNetwork.Services.CIDRBlocks; len(stated) > 0 {
+	if stated := fixed.Network(cluster).Services.CIDRBlocks; len(stated) > 0 {
 		return stated
 	}
 	return []string{kubeadmServiceNetwork}
@@ -99,10 +100,10 @@ func serviceNetworks(cluster *clusterv1.Cluster) []string {
 
 // directAddresses returns the networks, domains and hosts of a cluster that its nodes reach without a proxy.
 func directAddresses(cluster *clusterv1.Cluster) []string {
-	network := cluster.Spec.ClusterNetwork
+	network := fixed.Network(cluster)
 	domain := cmp.Or(network.ServiceDomain, "cluster.local")
 	direct := slices.Concat(network.Pods.CIDRBlocks, serviceNetworks(cluster), []string{".svc", "." + domain})
-	if host := cluster.Spec.ControlPlaneEndpoint.Host; host != "" {
+	if host := fixed.Endpoint(cluster).Host; host != "" {
 		direct = append(direct, host)
 	}
 	return direct

@@ -17,6 +17,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
@@ -86,7 +87,7 @@ func asAPIEndpoint(endpoint netip.AddrPort) infrav1.APIEndpoint {
 // desiredEndpoint returns the endpoint of the DevCluster, or else an address in the spec of the Cluster,
 // or else an unused address. problem explains why the user's endpoint is impossible.
 func desiredEndpoint(s Snapshot) (endpoint netip.AddrPort, problem string) {
-	network, requested := s.Cluster.Spec.ClusterNetwork, s.Cluster.Spec.ControlPlaneEndpoint
+	network, requested := fixed.Network(s.Cluster), s.Cluster.Spec.ControlPlaneEndpoint
 	port := cmp.Or(network.APIServerPort, int32(defaultPort))
 	current, field := s.DevCluster.Spec.ControlPlaneEndpoint, "spec.controlPlaneEndpoint.host"
 	if address, err := netip.ParseAddr(requested.Host); err == nil && current == (infrav1.APIEndpoint{}) {
@@ -110,7 +111,7 @@ func desiredEndpoint(s Snapshot) (endpoint netip.AddrPort, problem string) {
 
 // openOperation returns the operation that opens the cluster with its earlier machines.
 func openOperation(s Snapshot, endpoint netip.AddrPort) operations.OpenCluster {
-	network := s.Cluster.Spec.ClusterNetwork
+	network := fixed.Network(s.Cluster)
 	operation := operations.OpenCluster{On: plan.RefTo(kind, s.DevCluster), Cluster: clusters.Cluster{
 		Key: clusterKey(s), Owner: s.DevCluster.Name, UID: lifecycle.FirstUID(s.DevCluster),
 		Address: endpoint.Addr(), Port: int32(endpoint.Port()), DNSDomain: cmp.Or(network.ServiceDomain, "cluster.local"),

@@ -121,3 +121,67 @@ spec:
     - {name: kubeletFlags, value: {max-pods: "64"}}
     - {name: nodeLabels, value: {example.com/rack: a, example.com/empty: ""}}
     - {name: nodeTaints, value: [{key: dedicated, value: shop, effect: NoSchedule}]}
+---
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Cluster
+metadata: {name: hosts-second, namespace: default}
+spec:
+  topology:
+    classRef: {name: slipway-hosts-v2}
+    version: v1.37.3
+    controlPlane: {replicas: 3}
+    workers:
+      machineDeployments:
+      - {class: worker, name: a, replicas: 1}
+      - {class: worker, name: b, replicas: 1, variables: {overrides: [{name: hostSelector, value: {disk: large}}]}}
+    variables:
+    - {name: endpoint, value: 192.0.2.100}
+    - {name: endpointPort, value: 8443}
+    - {name: endpointType, value: LoadBalancer}
+    - {name: site, value: north}
+    - {name: hostSelector, value: {rack: a, example.com/owner: shop}}
+    - {name: certNames, value: [api.example.com, localhost, 192.0.2.1]}
+    - {name: apiServerFlags, value: {event-ttl: 2h}}
+    - {name: controllerManagerFlags, value: {terminated-pod-gc-threshold: "1000000"}}
+    - {name: schedulerFlags, value: {v: "2"}}
+    - {name: kubeletFlags, value: {max-pods: 64, eviction-hard: "memory.available<5%"}}
+    - {name: nodeLabels, value: {example.com/rack: a, node-role.kubernetes.io/shop: ""}}
+    - {name: nodeTaints, value: [{key: dedicated, value: shop, effect: NoSchedule}, {key: slow, effect: PreferNoSchedule}]}
+---
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Cluster
+metadata: {name: containers-second, namespace: default, labels: {example.com/settings: plain}}
+spec:
+  topology:
+    classRef: {name: slipway-containers-v2}
+    version: v1.37.3
+    controlPlane: {replicas: 3}
+    workers:
+      machineDeployments: [{class: worker, name: a, replicas: 1}]
+    variables:
+    - {name: image, value: "example.com/node:v1.37.3"}
+    - {name: certNames, value: [api.example.com]}
+    - {name: apiServerFlags, value: {event-ttl: 2h}}
+    - {name: controllerManagerFlags, value: {terminated-pod-gc-threshold: "1000000"}}
+    - {name: schedulerFlags, value: {v: "2"}}
+    - {name: kubeletFlags, value: {max-pods: 64, image-gc-high-threshold: "90"}}
+    - {name: nodeLabels, value: {example.com/rack: a, node-role.kubernetes.io/shop: ""}}
+    - {name: nodeTaints, value: [{key: dedicated, value: shop, effect: NoExecute}]}
+---
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Cluster
+metadata: {name: memory-second, namespace: default, labels: {example.com/settings: plain}}
+spec:
+  topology:
+    classRef: {name: slipway-memory-v2}
+    version: v1.37.3
+    controlPlane: {replicas: 3}
+    workers:
+      machineDeployments: [{class: worker, name: a, replicas: 1}]
+    variables:
+    - {name: apiServerFlags, value: {event-ttl: 2h}}
+    - {name: controllerManagerFlags, value: {terminated-pod-gc-threshold: "1000000"}}
+    - {name: schedulerFlags, value: {v: "2"}}
+    - {name: kubeletFlags, value: {max-pods: 64}}
+    - {name: nodeLabels, value: {example.com/rack: a, node-role.kubernetes.io/shop: ""}}
+    - {name: nodeTaints, value: [{key: dedicated, value: shop, effect: NoSchedule}]}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clustertopology
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/fixed"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/versions"
+)
+
+// checkValues returns the reason why the wanted objects must not be applied, and the problems that stop nothing. With a class of the first version,
+// the values that a Cluster has already are only warnings, so that an update of Slipway blocks nothing.
+func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings []string) {
+	if builtin.ClassOf(c.Cluster) == "" {
+		return "", nil
+	}
+	if changed := c.changedInfrastructure(wanted.Infrastructure); changed != "" {
+		return changed, nil
+	}
+	situation := builtin.Situation{IsNew: c.ControlPlane == nil, Port: settings.WithRanges(c.Cluster).APIServerPort, HasOwnFiles: hasOwnFiles(wanted.ControlPlane)}
+	if record, found := fixed.Of(c.Cluster); found {
+		situation.Port = record.Network.APIServerPort
+	}
+	if c.ControlPlane != nil && hasOwnFiles(c.ControlPlane.Unstructured) {
+		situation.HasOwnFiles = true
+	}
+	var refused []string
+	for _, problem := range builtin.Problems(c.Cluster, situation) {
+		var stops bool
+		if isCurrent := builtin.IsCurrent(c.Cluster); problem.Starts {
+			stops = isCurrent && c.changesMachines(wanted)
+		} else {
+			stops = isCurrent || c.changesMachines(wanted) || !versions.Same(c.ControlPlane.DesiredVersion(), c.Cluster.Spec.Topology.Version)
+		}
+		if stops {
+			refused = append(refused, problem.Text)
+		} else {
+			warnings = append(warnings, problem.Text)
+		}
+	}
+	const most = 10
+	return plan.JoinFirst(refused, most, "; "), warnings
+}
+
+func hasOwnFiles(controlPlane *unstructured.Unstructured) bool {
+	return slices.ContainsFunc([][]string{
+		{"files"}, {"preKubeadmCommands"}, {"clusterConfiguration", "apiServer", "extraVolumes"}, {"clusterConfiguration", "controllerManager", "extraVolumes"},
+		{"clusterConfiguration", "scheduler", "extraVolumes"},
+	}, func(path []string) bool {
+		_, found, _ := unstructured.NestedFieldNoCopy(controlPlane.Object, slices.Concat([]string{"spec", "kubeadmConfigSpec"}, path)...)
+		return found
+	})
+}
+
+// changesMachines reports whether the wanted objects describe other machines than the existing ones, apart from their number and version.
+func (c *changes) changesMachines(wanted topology.Objects) bool {
+	replaces := func(existing *contract.Object, template *unstructured.Unstructured) bool {
+		return template != nil && (existing == nil || existing.GetName() != template.GetName())
+	}
+	if c.ControlPlane == nil || c.Infrastructure == nil || topology.SpecHash(c.Infrastructure.Unstructured) != topology.SpecHash(wanted.Infrastructure) ||
+		!topology.SameKubeadmConfig(c.ControlPlane.Unstructured, wanted.ControlPlane, "spec", "kubeadmConfigSpec") {
+		return true
+	}
+	return replaces(c.ControlPlaneMachines, wanted.ControlPlaneMachines) || slices.ContainsFunc(wanted.Workers, func(workers topology.Workers) bool {
+		existing := c.groups[workers.Group]
+		return replaces(existing.Bootstrap, workers.Bootstrap) || replaces(existing.Infrastructure, workers.Infrastructure)
+	})
+}
+
+// changedInfrastructure names a variable whose change the API server refuses for a provisioned HostCluster; empty if there is none.
+func (c *changes) changedInfrastructure(wanted *unstructured.Unstructured) string {
+	var has, wants hostsv1.HostCluster
+	convert := runtime.DefaultUnstructuredConverter.FromUnstructured
+	if c.Infrastructure == nil || wanted.GetKind() != hostsv1.HostClusterKind || !c.Infrastructure.Provisioned() ||
+		cmp.Or(convert(c.Infrastructure.Object, &has), convert(wanted.Object, &wants)) != nil {
+		return ""
+	}
+	before, after := has.Spec.ControlPlaneEndpoint, wants.Spec.ControlPlaneEndpoint
+	var advice string
+	switch {
+	case has.Spec.EndpointType == hostsv1.EndpointHost && wants.Spec.EndpointType != hostsv1.EndpointHost:
+		advice = "the cluster runs on the address of its Host: remove the variables endpoint and endpointType"
+	case has.Spec.EndpointType != hostsv1.EndpointHost && before.Host != after.Host:
+		advice = "set the variable endpoint to " + before.Host
+	case has.Spec.EndpointType != wants.Spec.EndpointType:
+		advice = "set the variable endpointType to " + string(has.Spec.EndpointType)
+	case before.Port != after.Port:
+		advice = fmt.Sprint("set the variable endpointPort to ", before.Port)
+	case has.Spec.Site != "" && has.Spec.Site != wants.Spec.Site:
+		return "the site of a cluster cannot change, because its Hosts are there: set the variable site to " + has.Spec.Site + ", or create another cluster"
+	default:
+		return ""
+	}
+	return "the endpoint of a cluster cannot change, because its nodes and certificates have it: " + advice + ", or create another cluster"
+}
+
+// scaleOnly passes on nothing but the numbers of machines. Repairs need no change here, because they use the existing templates.
+func (c *changes) scaleOnly(wanted topology.Objects, refusal string) plan.Decision {
+	if c.ControlPlane != nil {
+		c.applyReplicas(c.ControlPlane.Unstructured, wanted.ControlPlane)
+	}
+	for _, workers := range wanted.Workers {
+		if existing, exists := c.groups[workers.Group]; exists {
+			c.scaleWaiting(existing, workers.Object)
+		}
+	}
+	if len(c.actions) > 0 {
+		return plan.Act("ApplyingClusterClass", "", c.actions...)
+	}
+	return plan.Block(clusterv1.ReconcileFailedReason, refusal)
+}
