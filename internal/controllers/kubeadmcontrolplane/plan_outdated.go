@@ -3,14 +3,17 @@
 package kubeadmcontrolplane
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
@@ -40,8 +43,11 @@ func outdatedReasons(s *state, machine *machineState) []string {
 	if infrastructure := machine.Infrastructure; infrastructure != nil && infrastructure.ClonedFromName != "" && !isFromTemplate(s.ControlPlane, infrastructure) {
 		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
 	}
-	if config := machine.Config; config != nil && !isSameNodeConfig(config.Spec, configSpec(s.ControlPlane, joinsAsControlPlane(config))) {
-		reasons = append(reasons, configChanged)
+	if config := machine.Config; config != nil {
+		wanted := configSpec(s.ControlPlane, joinsAsControlPlane(config))
+		if !isSameNodeConfig(withCurrentDefaults(machine.Machine, config.Spec, wanted), wanted) {
+			reasons = append(reasons, configChanged)
+		}
 	}
 	return reasons
 }
@@ -121,6 +127,21 @@ func withoutAdditions(made, wanted bootstrapv1.KubeadmConfigSpec) bootstrapv1.Ku
 	}
 	if equality.Semantic.DeepEqual(wanted.JoinConfiguration.Discovery, bootstrapv1.Discovery{}) {
 		made.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
+	}
+	return made
+}
+
+// withCurrentDefaults keeps the Machines in memory for which slipway create cluster chose ECDSA keys and no names, when they get the manifest
+// that it prints now. Its keys and names change nothing that a machine in memory serves.
+func withCurrentDefaults(machine *clusterv1.Machine, made, wanted bootstrapv1.KubeadmConfigSpec) bootstrapv1.KubeadmConfigSpec {
+	const ecdsa = bootstrapv1.EncryptionAlgorithmECDSAP256
+	had, gets := &made.ClusterConfiguration, wanted.ClusterConfiguration
+	inMemory := machine.Spec.ProviderID != "" && !addons.RunsPods(machine.Spec.ProviderID)
+	isEarlier := had.EncryptionAlgorithm == ecdsa && len(had.APIServer.CertSANs) == 0
+	// The algorithm stays in the spec if another field manager applies the manifest.
+	isCurrent := cmp.Or(gets.EncryptionAlgorithm, ecdsa) == ecdsa && slices.Equal(gets.APIServer.CertSANs, []string{"localhost", "127.0.0.1"})
+	if inMemory && isEarlier && isCurrent {
+		had.EncryptionAlgorithm, had.APIServer.CertSANs = gets.EncryptionAlgorithm, gets.APIServer.CertSANs
 	}
 	return made
 }

@@ -47,7 +47,7 @@ func (s *state) asRunning() *state {
 		return s
 	}
 	running, controlPlane, objects, wanted := *s, *s.ControlPlane, s.Objects[model.Name], s.ControlPlane.Spec.KubeadmConfigSpec
-	config := withoutAdditions(objects.Config.Spec, wanted)
+	config := withoutAdditions(withCurrentDefaults(model, objects.Config.Spec, wanted), wanted)
 	if config.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery; !joinsAsControlPlane(objects.Config) {
 		config.JoinConfiguration = wanted.JoinConfiguration
 	}

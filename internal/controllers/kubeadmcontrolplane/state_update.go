@@ -50,9 +50,8 @@ func routeOf(s *state, machine *machineState) route.Route {
 		return route.Route{Change: change, Pending: cmp.Or(s.Template.Err, "its objects cannot be read")}
 	}
 	wanted := configSpec(s.ControlPlane, joinsAsControlPlane(machine.Config))
-	change.From = route.Target{
-		Version: machine.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(withoutAdditions(machine.Config.Spec, wanted)),
-	}
+	made := withoutAdditions(withCurrentDefaults(machine.Machine, machine.Config.Spec, wanted), wanted)
+	change.From = route.Target{Version: machine.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(made)}
 	change.To = route.Target{Version: s.ControlPlane.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(wanted)}
 	change.From.Infrastructure, change.To.Infrastructure = route.Parts(machine.Infrastructure.Object, s.Template.Value,
 		contract.TemplateRevision(s.Template.Value))
