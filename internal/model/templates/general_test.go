@@ -235,7 +235,7 @@ func TestEachFunctionIsCharged(t *testing.T) {
 			t.Fatalf("%s lacks its function or its rule", name)
 		}
 		signature := reflect.TypeOf(f.call)
-		if signature.Out(0).NumMethod() > 0 && name != "semver" {
+		if result := signature.Out(0); result.NumMethod() > 0 && name != "semver" && result != reflect.TypeFor[time.Time]() {
 			t.Errorf("%s returns a value with methods: check that they take linear time", name)
 		}
 		parsed := &Template{}

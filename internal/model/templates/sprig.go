@@ -13,7 +13,7 @@ import (
 
 const invalidPattern = "the regular expression is not valid"
 
-// sprigFunctions are the functions of sprig that depend on their arguments only, by their rule. Functions for time, random
+// sprigFunctions are the functions of sprig that depend on their arguments only, by their rule. Functions for the clock, random
 // numbers, keys and the environment are missing, because the same ClusterClass must give the same objects at any time.
 var sprigFunctions = []struct {
 	cost           rule
@@ -27,10 +27,15 @@ var sprigFunctions = []struct {
 		sha1sum sha256sum sha512sum adler32sum b64enc b64dec b32enc b32dec base dir clean ext isAbs osBase osClean osDir osExt osIsAbs
 		regexQuoteMeta decryptAES`},
 	{cost: slowLinear, names: `upper lower title untitle nospace initials swapcase snakecase camelcase kebabcase quote wrap
-		atoi int64 int float64 toDecimal add1 add sub div mod mul biggest max min maxf minf ceil floor round duration durationRound
+		atoi int64 int float64 toDecimal add1 add sub div mod mul biggest max min maxf minf ceil floor round duration
 		sortAlpha slice mustSlice pluck deepEqual has mustHas toJson toRawJson mustToJson mustToRawJson`},
 	{cost: slowLinear, names: `fromJson mustFromJson`, problem: "the text is not valid JSON"},
 	{cost: slowLinear, names: `urlParse urlJoin`, problem: "the URL is not valid"},
+	{cost: slowLinear, names: `toDate mustToDate`, problem: "the text does not have the layout of the date"},
+	{cost: slowLinear, names: `unixEpoch dateModify date_modify mustDateModify must_date_modify`, problem: "the duration is not valid"},
+	{cost: slowLinear, names: `durationRound`, problem: "the time since a date would change with each evaluation"},
+	{cost: slowLinear, names: `date htmlDate`, problem: notADate},
+	{cost: zoning, names: `dateInZone date_in_zone htmlDateInZone`, problem: notADate},
 	{cost: byDepth, names: `deepCopy mustDeepCopy toPrettyJson mustToPrettyJson`},
 	{cost: searching, names: `contains`},
 	{cost: trimming, names: `trimall trimAll`},
@@ -61,6 +66,7 @@ var sprigFunctions = []struct {
 var generalFunctions = sync.OnceValue(func() map[string]function {
 	calls := sprig.TxtFuncMap()
 	maps.Copy(calls, replacements(calls))
+	maps.Copy(calls, dateFunctions(calls))
 	all := maps.Clone(languageFunctions)
 	for _, group := range sprigFunctions {
 		for name := range strings.FieldsSeq(group.names) {
