@@ -69,7 +69,7 @@ func (t *tool) reset(ctx context.Context, flags resetFlags) error {
 		if ask == nil {
 			return errors.New("there is no terminal to ask; pass --yes")
 		}
-		if confirmed, err := ask.confirm("Remove the management cluster in " + plan.Home + " permanently?"); !confirmed {
+		if confirmed, err := ask.confirm(terminal.EscapeLine(plan.Question())); !confirmed {
 			return errors.Join(err, errors.New("it was not confirmed"))
 		}
 	}
@@ -100,6 +100,9 @@ func (t *tool) printReset(plan *reset.Plan, orphan bool) {
 			fmt.Fprintf(t.out, "  %-16s%s\n", title, line)
 			title = ""
 		}
+	}
+	if protected := plan.ProtectedText(); protected != "" {
+		fmt.Fprintf(t.out, "Deletion protection does not stop a reset: it removes %s.\n\n", terminal.EscapeLine(protected))
 	}
 	fmt.Fprintf(t.out, "A reset removes the management cluster in %s, with all its objects and Secrets:\n", plan.Home)
 	row("Clusters", plan.ClusterNames()...)

@@ -75,7 +75,8 @@ func newHostileHome(t *testing.T) string {
 		}
 	}
 	object := func(kind, name string, spec fields) []byte {
-		return encodeJSON(t, fields{"kind": kind, "metadata": fields{"namespace": "default", "name": name + hostileName}, "spec": spec})
+		metadata := fields{"namespace": "default", "name": name + hostileName, "annotations": fields{"slipway.dev/deletion-protection": "true"}}
+		return encodeJSON(t, fields{"kind": kind, "metadata": metadata, "spec": spec})
 	}
 	writeEtcdDatabase(t, filepath.Join(home, "etcd/member/snap/db"), map[string][]byte{
 		"cluster.x-k8s.io/clusters":        object("Cluster", "cluster-", fields{"infrastructureRef": fields{"kind": hostileName}}),
@@ -132,6 +133,9 @@ func TestResetEscapesHostileText(t *testing.T) {
 		printed := out.String() + failures.String()
 		if code != test.code {
 			t.Errorf("%s: exit code %d, want %d:\n%s", test.flags, code, test.code, printed)
+		}
+		if !strings.HasPrefix(printed, "Deletion protection does not stop a reset: it removes the protected Cluster default/cluster-x") {
+			t.Errorf("%s: the protection is not named first:\n%s", test.flags, printed)
 		}
 		checkPrinted(t, hostileState{name: "stopped"}, arguments, printed)
 		for _, want := range append(test.want, listed...) {

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -17,12 +18,15 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // Objects are the objects of a management cluster that refer to something outside of it.
 type Objects struct {
 	Clusters []Cluster
+	// Protected are the Clusters whose deletion the API refuses. That does not stop a reset.
+	Protected []string
 	// ClaimedHosts may still run a node, although their cluster is gone. Other claims count for their cluster.
 	ClaimedHosts []types.NamespacedName
 	// SnapshotStores stay. SnapshotKeys are the Secrets with private keys of the snapshots, which are lost.
@@ -84,6 +88,12 @@ func readObjects(ctx context.Context, from standalone.Contents) (Objects, error)
 	}
 	var found Objects
 	found.Clusters, found.ClaimedHosts = findClusters(byKind)
+	for _, o := range byKind[clusterv1.ClusterKind] {
+		if protection.Key(&metav1.ObjectMeta{Annotations: o.Metadata.Annotations}) != "" {
+			found.Protected = append(found.Protected, o.Metadata.String())
+		}
+	}
+	slices.Sort(found.Protected)
 	policies := byKind[etcdv1.EtcdSnapshotPolicyKind]
 	for _, o := range byKind[storagev1.VolumePolicyKind] {
 		if o.Spec.Backups != nil {

@@ -23,7 +23,7 @@ import (
 type Options struct {
 	// Home is the data directory; the default is datadir.DefaultHome.
 	Home string
-	// Orphan skips the objects, and with them all refusals.
+	// Orphan skips all refusals, and needs no readable objects.
 	Orphan bool
 }
 
@@ -64,7 +64,12 @@ func (p *Plan) read(ctx context.Context) (err error) {
 	if p.ID == "" {
 		p.ID, p.unknown = p.StoredID(ctx)
 	}
-	if !p.options.Orphan && p.unknown == nil {
+	switch {
+	case p.unknown != nil:
+	case p.options.Orphan:
+		objects, _ := readObjects(ctx, p.Contents) // the option is also for damaged data
+		p.Protected = objects.Protected
+	default:
 		p.Objects, p.unknown = readObjects(ctx, p.Contents)
 	}
 	return p.useEngine(ctx, func(engine *containers.Client) (err error) {
@@ -82,6 +87,25 @@ func (p *Plan) ClusterNames() []string {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// ProtectedText names the Clusters that a reset removes in spite of their protection; empty if there are none.
+func (p *Plan) ProtectedText() string {
+	switch len(p.Protected) {
+	case 0:
+		return ""
+	case 1:
+		return "the protected Cluster " + p.Protected[0]
+	}
+	return "the protected Clusters " + strings.Join(p.Protected, ", ")
+}
+
+// Question asks for the consent to a reset.
+func (p *Plan) Question() string {
+	if protected := p.ProtectedText(); protected != "" {
+		return "Remove " + protected + " and the management cluster in " + p.Home + " permanently?"
+	}
+	return "Remove the management cluster in " + p.Home + " permanently?"
 }
 
 // Apply returns nil when the engine and the directory show that the management cluster is gone. It calls step before each step.

@@ -130,3 +130,16 @@ func TestFoldersOfOtherPrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestQuestionNamesProtectedClusters(t *testing.T) {
+	protected := func(name, value string) *mvccpb.KeyValue {
+		return stored("Cluster", name, `"slipway.dev/deletion-protection": "`+value+`"`, on("DevCluster"))
+	}
+	d := newDirectory(t, protected("c", "true"), protected("b", "false"), protected("a", "no"), cluster("d", "DevCluster"))
+	for _, orphan := range []bool{false, true} {
+		plan, err := Inspect(t.Context(), Options{Home: d.home, Orphan: orphan})
+		if d.must(err); !strings.HasPrefix(plan.Question(), "Remove the protected Clusters team/a, team/c and the management cluster") {
+			t.Errorf("orphan %t: %s", orphan, plan.Question())
+		}
+	}
+}
