@@ -188,6 +188,8 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 			forecast.Warnings = append(forecast.Warnings, warning)
 		}
 	}
+	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
+	forecast.rest.Losses = append(simulator.workerLosses(simulator.machineObjects()), forecast.rest.Losses...)
 	forecast.rest.addSettings(ctx, options)
 	simulator.addSettingRemarks(&forecast.rest, options.DryRuns)
 	if err := simulator.addDeletions(ctx, &forecast.rest, options.Source); err != nil {

@@ -145,6 +145,8 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	simulator.addSettingRemarks(&forecast, options.DryRuns)
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
+	forecast.Losses = append(simulator.workerLosses(before), forecast.Losses...)
+	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
 	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)
 	if reason != "" {

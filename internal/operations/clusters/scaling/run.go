@@ -85,10 +85,11 @@ func (s Scaler) try(ctx context.Context, r Request) (p Plan, forecast *simulate.
 	return p, forecast, proposal.Apply(ctx)
 }
 
-// needsForecast reports whether new machines need Hosts, or deleted ones may have data.
+// needsForecast reports whether new machines need Hosts, or deleted ones may have data or be the last workers.
 func (p Plan) needsForecast(tree clustertree.Tree) bool {
 	return p.needsHosts(tree) || slices.ContainsFunc(p.Changes, func(c Change) bool {
-		return c.To < c.From && slices.ContainsFunc(c.Machines, func(m clusterv1.Machine) bool { return volumes.Held(&m) || volumes.LossWarning(&m) != "" })
+		hasData := func(m clusterv1.Machine) bool { return volumes.Held(&m) || volumes.LossWarning(&m) != "" }
+		return c.To < c.From && (c.To == 0 || slices.ContainsFunc(c.Machines, hasData))
 	})
 }
 
