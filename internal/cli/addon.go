@@ -151,7 +151,7 @@ func (t *tool) changeAddons(ctx context.Context, flags addonsFlags, name string)
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
 		key: client.ObjectKeyFromObject(cluster), timeout: flags.timeout, operation: "change of add-ons", targetState: "ready with these add-ons",
-		kinds: clustertree.Kinds(), problems: diagnosis.AddonProblems,
+		kinds: clustertree.Kinds(), problems: equipment.Problems,
 		steps: func(tree clustertree.Tree) []diagnosis.Step {
 			cluster = tree.Cluster
 			return flags.change.Steps(changed, tree)

@@ -15,7 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -31,7 +33,8 @@ func (t *tool) whyCommand() *cobra.Command {
 MachineDeployments, their Machines, and the bootstrap and infrastructure objects of those. Each line has the
 condition, its reason and its age. At the end are the next steps.
 
-KIND is any kind of a cluster, including those of other providers, written as for kubectl.`,
+KIND is written as for kubectl. It can be any kind of a cluster, also of another provider, or a class, a chart, a policy,
+settings or a task.`,
 		Example: `  slipway why cluster/demo
   slipway why machine/demo-workers-x7k2p-4zq8d
   slipway why host/node-1
@@ -88,12 +91,30 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 		return remedy.Explanation{}, err
 	}
 	tree.StartControllers = t.startControllers(ctx, m, flags)
-	start := tree.Find(kind.Kind, name)
-	if start == nil {
-		outside := clustertree.OfUnstructured(object)
-		start = &outside
+	related, err := listAll(ctx, m.client, diagnosis.RelatedKinds(kind), namespace)
+	if err != nil {
+		return remedy.Explanation{}, err
 	}
-	return remedy.Advisor{Tree: tree, ManagementID: m.id, ReadTemplate: clustertree.NewTemplateReader(ctx, m.client, namespace)}.ExplainWithWarnings(*start), nil
+	start := diagnosis.Subject(&tree, object, related)
+	return t.explainWithPlans(ctx, m, start, remedy.Advisor{
+		Tree: tree, ManagementID: m.id, ReadTemplate: clustertree.NewTemplateReader(ctx, m.client, namespace),
+		ReadCluster: func(key client.ObjectKey) (clustertree.Tree, error) { return m.treeReader(key)(ctx) },
+	}), nil
+}
+
+// explainWithPlans asks the controller of a root cause whether it is blocked, if no event shows that.
+func (t *tool) explainWithPlans(ctx context.Context, m *managementCluster, start clustertree.Object, advisor remedy.Advisor) remedy.Explanation {
+	e := advisor.ExplainWithWarnings(start)
+	kind := e.SilentBlock(t.now())
+	if kind == "" || advisor.Tree.Cluster == nil {
+		return e
+	}
+	for _, next := range t.plansIfAllowed(ctx, m, client.ObjectKeyFromObject(advisor.Tree.Cluster), strings.ToLower(kind)) {
+		if next.Outcome == string(plan.Blocked) {
+			advisor = advisor.WithBlock(next.Object, next.Reason, next.Message)
+		}
+	}
+	return advisor.ExplainWithWarnings(start)
 }
 
 // readClusterTreeOf reads the tree that contains an object; an empty tree if the object belongs to no Cluster.
@@ -118,6 +139,8 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 		text.WriteString(terminal.EscapeLine(fmt.Sprintf(format, values...)) + "\n")
 	}
 	switch {
+	case e.NoStatus:
+		line("%s exists, and has no status. The Clusters, classes and Machines that use it report its problems.", e.Object)
 	case e.Ready && len(e.Warnings) > 0:
 		line("%s is ready, but has %s.", e.Object, phrase.Plural(len(e.Warnings), "warning"))
 	case e.Ready:
@@ -144,6 +167,8 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 			line("This is a normal step, and needs no action. If it lasts for minutes:")
 		case e.AwaitsWindow():
 			line("No action is needed: the controllers continue then. For details:")
+		case e.Proceeds():
+			line("No action is needed: the controllers continue by themselves.")
 		case e.Replacement != "":
 			line("No action is needed: %s. For details:", e.Replacement)
 		default:

@@ -92,7 +92,7 @@ func (t *tool) findGroup(command *cobra.Command, flags targetFlags, arguments []
 }
 
 func (t *tool) readRollout(ctx context.Context, m *managementCluster, key client.ObjectKey, status rollout.Status) (string, clustertree.Tree, error) {
-	plans, _ := t.planControllers(ctx, m, key, rollout.StartingControllers...) // for a user without the rights, the statuses alone decide
+	plans := t.plansIfAllowed(ctx, m, key, rollout.StartingControllers...)
 	tree, err := m.treeReader(key)(ctx)
 	if err != nil {
 		return "", tree, err
@@ -115,7 +115,7 @@ func (t *tool) printRollout(ctx context.Context, m *managementCluster, key clien
 	if text, _ := rollout.HeldByWindow(tree, status.Problems(tree), t.now()); text != "" {
 		t.printNote("%s", text)
 	}
-	if problems := status.Problems(tree); len(problems) > 0 && problems[0].NeedsAction {
+	if problems := diagnosis.WithoutOutdated(tree, status.Problems(tree), nil); len(problems) > 0 && problems[0].NeedsAction {
 		t.warnf("%s", diagnosis.ProblemSummary(problems[0]))
 	}
 	return nil

@@ -15,9 +15,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
+	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
+	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -91,9 +93,13 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 			return nil
 		}
 		deadline, _ := waiting.Deadline()
-		problems := withoutLateReplacements(a.problems(current), deadline)
+		problems := diagnosis.WithoutOutdated(current, withoutLateReplacements(a.problems(current), deadline), nil)
 		watcher.reportReplacements(p, problems)
 		stuck, next := watcher.persistentProblem(problems, t.now())
+		if stuck != nil {
+			stuck, _ = watcher.persistentProblem(t.confirmedProblems(waiting, m, a), t.now())
+			next = problemGracePeriod
+		}
 		if stuck != nil {
 			p.failed()
 			return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, diagnosis.ProblemDetails(*stuck)),
@@ -104,6 +110,26 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		}
 		graceLeft = next
 	}
+}
+
+// confirmedProblems reads without a cache, whose kinds can lag behind each other. After a failed read, the wait asks again.
+func (t *tool) confirmedProblems(ctx context.Context, m *managementCluster, a clusterWait) []diagnosis.Problem {
+	plans := t.plansIfAllowed(ctx, m, a.key, rollout.PassingControllers...)
+	tree, err := m.treeReader(a.key)(ctx)
+	if err != nil || ctx.Err() != nil {
+		return nil
+	}
+	deadline, _ := ctx.Deadline()
+	return rollout.Confirmed(ctx, m.client, tree, withoutLateReplacements(a.problems(tree), deadline), plans)
+}
+
+// plansIfAllowed returns no plans for a user without the rights. The statuses alone decide then.
+func (t *tool) plansIfAllowed(ctx context.Context, m *managementCluster, key client.ObjectKey, controllers ...string) []simulate.ControllerPlan {
+	if t.wiring.SimulatedControllers == nil {
+		return nil
+	}
+	plans, _ := t.planControllers(ctx, m, key, controllers...)
+	return plans
 }
 
 // withoutLateReplacements marks problems for action whose Machine is replaced only after the wait. Otherwise the wait would end

@@ -82,12 +82,17 @@ func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned s
 	for i := range releases.Items {
 		byCluster[releases.Items[i].Spec.ClusterRef.Name] = &releases.Items[i]
 	}
+	// The status is written before the releases, and then has no message. A corrected Secret changes no generation.
+	corrected := ready.Reason == helmv1.HelmReleaseProxySpecsUpdatingReason && ready.Message == "" ||
+		ready.Reason == helmv1.ContentUnavailableReason && unread == nil
 	var open []string
 	for i := range clusters.Items {
 		cluster := &clusters.Items[i]
 		changes := slices.ContainsFunc(planned.Effects, func(effect simulate.ReleaseEffect) bool { return slices.Contains(effect.Clusters, cluster.Name) })
 		switch release := byCluster[cluster.Name]; {
 		case !planned.Written && !changes, cluster.DeletionTimestamp != nil:
+		case release != nil && charts.Failed(release) && (corrected || unread == nil && !charts.Once(release) && release.Spec.ContentDigest != content.Digest):
+			corrected, open = corrected || ready.Reason == helmv1.WaveStoppedReason, append(open, cluster.Name)
 		case release != nil && charts.Failed(release):
 			return "the release on Cluster " + cluster.Name + " fails: " + charts.Readiness(release).Message, true
 		case charts.Selects(chart, cluster) != (release != nil),
@@ -99,7 +104,7 @@ func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned s
 	case len(open) == 0 && (!planned.Written || ready.Status == metav1.ConditionTrue):
 		return "", false
 	case len(open) == 0 || diagnosis.ChartNeedsAction(*ready):
-		return cmp.Or(ready.Message, ready.Reason), diagnosis.ChartNeedsAction(*ready)
+		return cmp.Or(ready.Message, ready.Reason), diagnosis.ChartNeedsAction(*ready) && !corrected
 	}
 	return "waiting for Cluster " + plan.JoinFirst(open, 3, ", "), false
 }

@@ -30,6 +30,7 @@ const awaitedChart = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, meta
 // In most cases the chart still reports that it is ready.
 func TestAwaitCharts(t *testing.T) {
 	corrected := strings.NewReplacer("generation: 0", "generation: 1", `"True", reason: Deployed`, `"False", reason: HelmInstallOrUpgradeFailed`)
+	failed := strings.Replace(awaitedChart, `"True", reason: Deployed`, `"False", reason: HelmInstallOrUpgradeFailed`, 1)
 	for _, test := range []struct {
 		old, new, want string
 		early          bool
@@ -37,6 +38,9 @@ func TestAwaitCharts(t *testing.T) {
 		{"", "", "<nil>", true},
 		{"generation: 0", "generation: 1", "waiting for its controller", false},
 		{awaitedChart, corrected.Replace(awaitedChart), "waiting for its controller", false},
+		{awaitedChart, strings.Replace(failed, `contentDigest: ""`, "contentDigest: old", 1), "waiting for Cluster a", false},
+		{awaitedChart, strings.Replace(failed, `"True", reason: Ready`, `"False", reason: HelmReleaseProxySpecsUpdating`, 1), "waiting for Cluster a", false},
+		{`"True", reason: Ready`, `"False", reason: ContentUnavailable, message: no Secret`, "no Secret", false},
 		{`contentDigest: ""`, "contentDigest: old", "waiting for Cluster a", false},
 		{"clusterSelector: {}", "clusterSelector: {matchLabels: {a: b}}", "waiting for Cluster a", false},
 		{`"True", reason: Deployed`, `"False", reason: HelmInstallOrUpgradeFailed, message: refused`, "Cluster a fails: refused", true},

@@ -156,6 +156,14 @@ func Unfinished(cluster *clusterv1.Cluster) error {
 	return nil
 }
 
+// Problems returns none until the controller has answered the settings, because the change may solve the earlier ones.
+func Problems(tree clustertree.Tree) []diagnosis.Problem {
+	if report := addons.ReportOf(tree.Cluster); len(report.Addons) > 0 && report.Request != addons.RequestOf(tree.Cluster) {
+		return nil
+	}
+	return diagnosis.AddonProblems(tree)
+}
+
 // Steps are done when a change, which has resulted in the Cluster changed, has taken effect.
 func (c Change) Steps(changed *clusterv1.Cluster, tree clustertree.Tree) []diagnosis.Step {
 	report, objects := addons.ReportOf(tree.Cluster), diagnosis.Step{Title: "Objects"}

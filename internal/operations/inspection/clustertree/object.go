@@ -81,6 +81,10 @@ func (o Object) ObservedGeneration() int64 {
 		return object.Status.ObservedGeneration
 	case *clusterv1.MachinePool:
 		return object.Status.ObservedGeneration
+	case *configv1.ClusterSettings:
+		return object.Status.ObservedGeneration
+	case *addonsv1.ClusterResourceSet:
+		return object.Status.ObservedGeneration
 	case *contract.Object:
 		observed, _, _ := unstructured.NestedInt64(object.Object, "status", "observedGeneration")
 		return observed
@@ -159,8 +163,11 @@ func (o Object) Content() map[string]any {
 		return nil // all API types can be converted
 	}
 	version := clusterv1.GroupVersion
-	if o.Kind == ClusterResourceSetKind.Kind {
+	switch o.Kind {
+	case ClusterResourceSetKind.Kind:
 		version = addonsv1.GroupVersion
+	case configv1.ClusterSettingsKind:
+		version = configv1.GroupVersion
 	}
 	content["apiVersion"], content["kind"] = version.String(), o.Kind
 	return content

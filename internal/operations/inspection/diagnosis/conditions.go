@@ -9,12 +9,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -55,13 +58,11 @@ var readinessConditions = []string{
 	clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition, clusterv1.MachinesReadyCondition, clusterv1.MachinesUpToDateCondition,
 	clusterv1.ControlPlaneMachinesReadyCondition, clusterv1.WorkerMachinesReadyCondition,
 	clusterv1.TopologyReconciledCondition, clusterv1.RemediationAllowedCondition, addonsv1.ResourcesAppliedCondition, hostsv1.HostHealthyCondition,
-	runtimev1.DiscoveredCondition,
 }
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
-	setAside, paused, chartProblem, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved, policyNotReady,
-	settingsNotApplied,
+	setAside, paused, chartProblem, ofOwnKind, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.
@@ -150,14 +151,19 @@ var reportingKinds = []string{
 	clustertree.MachinePoolKind.Kind, clustertree.DockerMachinePoolKind.Kind, clustertree.DevMachinePoolKind.Kind,
 	clustertree.DockerClusterKind.Kind, clustertree.DockerMachineKind.Kind, clustertree.DevClusterKind.Kind, clustertree.DevMachineKind.Kind,
 	hostsv1.HostKind, hostsv1.HostClusterKind, hostsv1.HostMachineKind, configv1.ClusterSettingsKind,
+	clusterv1.ClusterClassKind, clusterv1.MachineHealthCheckKind, clustertree.ClusterResourceSetKind.Kind, helmv1.HelmChartProxyKind,
+	helmv1.HelmReleaseProxyKind, maintenancev1.MaintenancePolicyKind, runtimev1.ExtensionConfigKind, storagev1.VolumeTaskKind,
 }
+
+// NotReportedReason is that of an object without conditions.
+const NotReportedReason = "NotReported"
 
 func notReported(object clustertree.Object) *metav1.Condition {
 	if len(object.Conditions) > 0 || !slices.Contains(reportingKinds, object.Kind) {
 		return nil
 	}
 	return &metav1.Condition{
-		Type: clusterv1.ReadyCondition, Status: metav1.ConditionUnknown, Reason: "NotReported", LastTransitionTime: object.GetCreationTimestamp(),
+		Type: clusterv1.ReadyCondition, Status: metav1.ConditionUnknown, Reason: NotReportedReason, LastTransitionTime: object.GetCreationTimestamp(),
 		Message: "no controller has reported a condition yet",
 	}
 }
@@ -169,4 +175,7 @@ func notObserved(object clustertree.Object) *metav1.Condition {
 	return new(changeNotObserved)
 }
 
-var changeNotObserved = conditions.False("ChangeObserved", "NotObserved", "its controller has not observed the latest change of the spec yet")
+// NotObservedReason is that of an object whose conditions are about an earlier spec.
+const NotObservedReason = "NotObserved"
+
+var changeNotObserved = conditions.False("ChangeObserved", NotObservedReason, "its controller has not observed the latest change of the spec yet")

@@ -8,8 +8,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -26,6 +28,20 @@ var children = map[string]func(analysis, clustertree.Object) []clustertree.Objec
 	clustertree.MachineSetKind.Kind:        analysis.childrenOfMachineSet,
 	clustertree.MachinePoolKind.Kind:       analysis.childrenOfMachinePool,
 	clustertree.MachineKind.Kind:           analysis.childrenOfMachine,
+
+	clustertree.ClusterResourceSetBindingKind.Kind: analysis.childrenOfBinding,
+	helmv1.HelmChartProxyKind:                      analysis.childrenOfChart,
+}
+
+func (a analysis) childrenOfBinding(clustertree.Object) []clustertree.Object {
+	return each(a.ResourceSets, clustertree.OfResourceSet)
+}
+
+// childrenOfChart has no releases while the chart has a problem of its own.
+func (a analysis) childrenOfChart(chart clustertree.Object) []clustertree.Object {
+	return slices.DeleteFunc(each(a.Releases, clustertree.Of), func(release clustertree.Object) bool {
+		return charts.ChartOf(release) != chart.GetName() || chartIsBlocked(chart)
+	})
 }
 
 func (a analysis) children(object clustertree.Object) []clustertree.Object {

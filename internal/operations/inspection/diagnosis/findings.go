@@ -124,7 +124,7 @@ func (a analysis) levelOf(root Problem) Level {
 	case root.NeedsAction:
 		return Blocked
 	case root.IsHeld(), c.Reason == volumes.MovingReason, c.Reason == configv1.BuildingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
-		c.Type == clusterv1.TopologyReconciledCondition && reconciling.TopologyIsApplied(c):
+		root.Proceeds(), c.Type == clusterv1.TopologyReconciledCondition && reconciling.TopologyIsApplied(c):
 		return Planned
 	}
 	return Stalled

@@ -143,7 +143,8 @@ func InfrastructureProblems(tree clustertree.Tree) []Problem {
 func ControlPlaneProblems(tree clustertree.Tree) []Problem {
 	list := machineProblems(tree, tree.ControlPlaneMachines())
 	if tree.ControlPlane != nil {
-		list = append(list, problemsOf(tree, clustertree.Of(tree.ControlPlane))...)
+		plane := clustertree.Of(tree.ControlPlane)
+		list = slices.Concat(awaitedSettings(tree, plane), list, problemsOf(tree, plane))
 	}
 	return ActionFirst(list)
 }
@@ -155,7 +156,8 @@ func WorkerProblems(tree clustertree.Tree) []Problem {
 		list = append(list, problemsOf(tree, clustertree.OfMachineSet(set))...)
 	}
 	for _, deployment := range tree.MachineDeployments {
-		list = append(list, problemsOf(tree, clustertree.OfMachineDeployment(deployment))...)
+		owner := clustertree.OfMachineDeployment(deployment)
+		list = slices.Concat(awaitedSettings(tree, owner), list, problemsOf(tree, owner))
 	}
 	for _, pool := range tree.MachinePools {
 		list = append(list, poolProblems(tree, pool)...)
@@ -182,7 +184,8 @@ func MachineDeploymentProblems(tree clustertree.Tree, deployment clusterv1.Machi
 	for _, set := range tree.MachineSetsOf(&deployment) {
 		list = append(list, problemsOf(tree, clustertree.OfMachineSet(set))...)
 	}
-	return ActionFirst(append(list, problemsOf(tree, clustertree.OfMachineDeployment(deployment))...))
+	owner := clustertree.OfMachineDeployment(deployment)
+	return ActionFirst(awaitedSettings(tree, owner), list, problemsOf(tree, owner))
 }
 
 // machineProblems returns the problems of Machines. The objects that a Machine refers to are before it.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -34,10 +35,18 @@ type Chain struct {
 // RootCause follows an object that is not ready to the root cause.
 func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	a := analysis{tree}
-	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
-		return a.current(start, a.withPreparation(a.withVolumes(start, a.withAddons(start, a.follow(start)))))
+	if StandsAlone(start.Kind) {
+		var chain Chain
+		if problem := ownProblem(start); problem != nil {
+			chain.Problems = []Problem{*problem}
+		}
+		return analysis{clustertree.Tree{StartControllers: tree.StartControllers}}.current(start, chain) // no failure of a Cluster explains it
 	}
-	return a.current(start, a.follow(start))
+	chain := a.withSettings(a.follow(start))
+	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
+		chain = a.withPreparation(a.withVolumes(start, a.withAddons(start, chain)))
+	}
+	return a.current(start, chain)
 }
 
 func (a analysis) follow(start clustertree.Object) Chain {
@@ -185,8 +194,12 @@ func isMissingReference(condition metav1.Condition) bool {
 }
 
 // rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.
-var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason, maintenancev1.NoWindowReason},
-	missingReferenceReasons...)
+// The event of a blocked object expires, so these are also the reasons for which providers and health checks report it.
+var rootReasons = append([]string{
+	machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason, maintenancev1.NoWindowReason,
+	"InvalidSpec", "InvalidEndpoint", "InvalidManagementID", "InvalidMachineNaming", "InvalidPreLoadImages", "InvalidStartupJitter", "ContainerPaused",
+	"ContainersNotFound", "NoBackend", "TooManyReplicas", "VersionMissing", clusterv1.TooManyUnhealthyReason, clusterv1.RemediationTemplateNotFoundReason,
+}, missingReferenceReasons...)
 
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
 	condition = a.evidence(object, condition)
@@ -194,7 +207,7 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 	return Problem{
 		Object: object, Condition: condition,
 		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
-			hostNeedsAction(object, condition) || refusal != nil,
+			hostNeedsAction(object, condition) || refusal != nil || lacksResource(object, condition),
 		Replacement: replacementFor(a.Tree, object, condition),
 	}
 }
@@ -297,4 +310,9 @@ func findCondition(list []metav1.Condition, matches func(metav1.Condition) bool)
 		return &list[i]
 	}
 	return nil
+}
+
+// lacksResource reports whether a ClusterResourceSet names a ConfigMap or Secret that is missing. Its reason is that of a wait.
+func lacksResource(object clustertree.Object, condition metav1.Condition) bool {
+	return object.Kind == clustertree.ClusterResourceSetKind.Kind && strings.HasSuffix(condition.Message, " does not exist; create it")
 }

@@ -11,24 +11,59 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
-var settingsReasons = []string{configv1.SettingsRefusedReason, configv1.WithoutEffectReason, configv1.NoClustersReason, waves.StoppedReason}
+var settingsReasons = []string{
+	configv1.SettingsRefusedReason, configv1.WithoutEffectReason, configv1.NoClustersReason, waves.StoppedReason, clusterv1.PausedReason,
+}
 
 // settingsNotApplied explains ClusterSettings themselves.
 func settingsNotApplied(object clustertree.Object) *metav1.Condition {
-	if object.Kind != settings.Kind.Kind {
-		return nil
-	}
 	return withStatus(object, configv1.SettingsAppliedCondition, metav1.ConditionFalse)
 }
 
 // SettingsNeedAction reports whether a condition of ClusterSettings remains until a user acts.
 func SettingsNeedAction(condition metav1.Condition) bool {
 	return condition.Type == configv1.SettingsAppliedCondition && slices.Contains(settingsReasons, condition.Reason)
+}
+
+// awaitedSettings returns the problem of the ClusterSettings with the update strategy for which the rollout of an owner waits; none for
+// other owners.
+func awaitedSettings(tree clustertree.Tree, owner clustertree.Object) []Problem {
+	if !slices.ContainsFunc(owner.Conditions, awaitsSettings) {
+		return nil
+	}
+	for _, remark := range tree.SettingRemarks() {
+		for i := range tree.Settings {
+			if remark.Field != effective.Strategy || remark.State != settings.Pending || remark.Object != nameInRemarks(&tree.Settings[i]) {
+				continue
+			}
+			// A value that has come too late holds no other back.
+			if problem := ownProblem(clustertree.OfSettings(&tree.Settings[i])); problem != nil && problem.Condition.Reason != configv1.WithoutEffectReason {
+				return []Problem{*problem}
+			}
+		}
+	}
+	return nil
+}
+
+func awaitsSettings(c metav1.Condition) bool {
+	return c.Reason == configv1.WaitingForSettingsReason && (c.Type == clusterv1.RollingOutCondition || c.Type == clusterv1.MachinesUpToDateCondition)
+}
+
+func nameInRemarks(object *configv1.ClusterSettings) string {
+	return cmp.Or(settings.Removed(object), object.Name)
+}
+
+func (a analysis) withSettings(chain Chain) Chain {
+	if root := chain.root(); awaitsSettings(root.Condition) {
+		chain.Problems = append(chain.Problems, awaitedSettings(a.Tree, root.Object)...)
+	}
+	return chain
 }
 
 // settingWarnings returns the values of a Cluster that will never take effect, and the stopped waves for which it waits.
@@ -42,7 +77,7 @@ func settingWarnings(tree clustertree.Tree, cluster clustertree.Object) (warning
 		stopped := settingsNotApplied(object)
 		for _, remark := range remarks {
 			switch {
-			case remark.Object != cmp.Or(settings.Removed(&tree.Settings[i]), object.GetName()):
+			case remark.Object != nameInRemarks(&tree.Settings[i]):
 			case remark.State.NeedsAction():
 				condition := conditions.False(configv1.SettingsAppliedCondition, configv1.WithoutEffectReason, remark.Text)
 				warnings = append(warnings, Problem{Object: object, Condition: condition, NeedsAction: true})

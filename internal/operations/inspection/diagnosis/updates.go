@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -52,9 +53,11 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	// Hosts get new certificates in place without a strategy.
 	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && effective.Of(owner).UpdateStrategy.Value == ""
 	switch {
+	case owner.Kind == clusterv1.ClusterKind: // it repeats its parts with a delay, and they may have another strategy
+		return false
 	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
 		return false
-	case awaitsTopology(tree, owner):
+	case awaitsTopology(tree, owner), tree.Cluster != nil && settings.AwaitedStrategy(tree.Settings, tree.Cluster, owner) != "":
 		return false
 	case !strings.Contains(condition.Message, inplace.RetryAnnotation+"="):
 		return strategy == inplace.Only
@@ -80,8 +83,20 @@ func awaitsTopology(tree clustertree.Tree, owner clustertree.Object) bool {
 	if _, owned := owner.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; !owned || tree.Cluster == nil {
 		return false
 	}
+	// The condition is written before the owners, and workers get their changes only after an upgrade of the control plane.
+	var described clusterv1.ObjectMeta
+	if owner.Kind == clustertree.KubeadmControlPlaneKind.Kind {
+		described = tree.Cluster.Spec.Topology.ControlPlane.Metadata
+	}
+	for _, group := range tree.Cluster.Spec.Topology.Workers.MachineDeployments {
+		if owner.Kind == clusterv1.MachineDeploymentKind && group.Name == owner.GetLabels()[clusterv1.ClusterTopologyMachineDeploymentNameLabel] {
+			described = group.Metadata
+		}
+	}
+	strategy := described.Annotations[inplace.StrategyAnnotation]
+	lacksStrategy := strategy != "" && strategy != owner.GetAnnotations()[inplace.StrategyAnnotation]
 	found := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.TopologyReconciledCondition)
-	return found != nil && found.ObservedGeneration < tree.Cluster.Generation
+	return found != nil && (found.ObservedGeneration < tree.Cluster.Generation || lacksStrategy && !TopologyFailed(*found))
 }
 
 // updateOf returns the condition of a Machine whose update in place runs or has failed, or whose host is out of service.

@@ -40,7 +40,7 @@ func TestMisspelledStrategyIsAWarning(t *testing.T) {
 func TestUndiscoveredExtensionIsNotReady(t *testing.T) {
 	config := clustertree.Object{Kind: "ExtensionConfig", Object: &runtimev1.ExtensionConfig{ObjectMeta: metav1.ObjectMeta{Name: "closed"}}}
 	config.Conditions = []metav1.Condition{{Type: runtimev1.DiscoveredCondition, Status: metav1.ConditionFalse, Reason: "NotDiscovered"}}
-	if got := describe(RootCause(clustertree.Tree{}, config)); got != "ExtensionConfig/closed Discovered=NotDiscovered" {
+	if got := describe(RootCause(clustertree.Tree{}, config)); got != "ExtensionConfig/closed Discovered=NotDiscovered (needs action)" {
 		t.Errorf("the chain is %q", got)
 	}
 }

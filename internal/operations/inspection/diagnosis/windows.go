@@ -3,13 +3,12 @@
 package diagnosis
 
 import (
-	"cmp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -27,20 +26,12 @@ func heldRotation(tree clustertree.Tree) []Problem {
 	})
 }
 
-// waitsOnlyForWindow is false while a part of the object has another problem, which a wait of days must not hide.
+// waitsOnlyForWindow includes a wait for settings. It is false while a part of the object has another problem, which a wait of days must not hide.
 func waitsOnlyForWindow(object clustertree.Object, condition metav1.Condition, notReady []clustertree.Object) bool {
 	isSummary := object.Kind == clusterv1.ClusterKind && condition.Type == clusterv1.RollingOutCondition
-	return windows.IsHold(condition.Reason) && !isSummary && !slices.ContainsFunc(notReady, func(part clustertree.Object) bool {
+	isHold := func(reason string) bool { return windows.IsHold(reason) || reason == configv1.WaitingForSettingsReason }
+	return isHold(condition.Reason) && !isSummary && !slices.ContainsFunc(notReady, func(part clustertree.Object) bool {
 		found := NotReady(part)
-		return !windows.IsHold(found.Reason) && found.Type != clusterv1.MachinesUpToDateCondition
+		return !isHold(found.Reason) && found.Type != clusterv1.MachinesUpToDateCondition
 	})
-}
-
-// policyNotReady ignores the condition Open: a closed window is no problem.
-func policyNotReady(object clustertree.Object) *metav1.Condition {
-	if object.Kind != maintenancev1.MaintenancePolicyKind {
-		return nil
-	}
-	return cmp.Or(withStatus(object, maintenancev1.ValidCondition, metav1.ConditionFalse),
-		withStatus(object, maintenancev1.PatchedCondition, metav1.ConditionFalse))
 }

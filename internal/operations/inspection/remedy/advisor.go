@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -47,6 +48,8 @@ type Advisor struct {
 	ManagementID string
 	// ReadTemplate reads referenced objects; nil without access to the management cluster.
 	ReadTemplate clustertree.TemplateReader
+	// ReadCluster reads a Cluster for which a class, a policy or settings wait; may be nil.
+	ReadCluster func(types.NamespacedName) (clustertree.Tree, error)
 }
 
 // adviser returns the next steps for a root cause.
@@ -121,6 +124,13 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	switch {
 	case cause.Condition.Reason == diagnosis.ControllersStoppedReason:
 		return []Suggestion{advice("bring the controllers back:"), {Text: a.Tree.StartControllers, Command: true}}
+	case diagnosis.StandsAlone(cause.Kind) && cause.Condition.Type != clusterv1.SetAsideCondition:
+		return a.forOwnKind(cause)
+	case cause.Condition.Reason == waves.ProvingReason:
+		return a.forProving(cause)
+	case cause.Condition.Reason == configv1.WaitingForSettingsReason && a.Tree.Cluster != nil:
+		name, namespace := a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)
+		return []Suggestion{run("slipway describe cluster %s%s", name, namespace), run("kubectl get clustersettings%s", namespace)}
 	case cause.Condition.Type == configv1.SettingsAppliedCondition:
 		return a.forSettings(cause)
 	case cause.Condition.Type == configv1.ProgramsAvailableCondition:
@@ -140,7 +150,7 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
 	}
 	if strings.Contains(cause.Condition.Message, waves.ContinueAnnotation) {
-		return []Suggestion{advice("if the change is sound, run the command in the root cause; otherwise correct it:"), a.edit(cause.Object)}
+		return a.forStoppedWave(cause)
 	}
 	if steps := a.forLostRestore(cause); steps != nil {
 		return steps
@@ -190,7 +200,7 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	} else if known := advisersByKind[cause.Kind]; known != nil {
 		steps = append(a.tryRepair(cause), known(a, cause)...)
 	}
-	return append(steps, run("kubectl describe %s %s%s", kubectlResource(cause.Object), cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())))
+	return append(steps, describe(cause))
 }
 
 // kubectlResource returns the kind for kubectl, with its API group if other groups have the same kind.
@@ -297,6 +307,7 @@ func (a Advisor) forPause(cause diagnosis.Problem) []Suggestion {
 
 // healthCheckAdvice explains why a MachineHealthCheck does not remediate.
 var healthCheckAdvice = map[string]string{
+	"InvalidSpec":                               "correct the field that the root cause names:",
 	clusterv1.TooManyUnhealthyReason:            "too many machines are unhealthy for remediation; look for a common cause, or raise spec.remediation.triggerIf:",
 	clusterv1.TooFewUnhealthyReason:             "fewer machines are unhealthy than spec.remediation.triggerIf.unhealthyInRange requires; lower it, or delete the machine yourself:",
 	clusterv1.RemediationTemplateNotFoundReason: "create the missing template, or correct spec.remediation.templateRef:",

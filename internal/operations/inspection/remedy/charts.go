@@ -18,10 +18,12 @@ import (
 var stoppingCluster = regexp.MustCompile(`Cluster ([a-z0-9][-.a-z0-9]*) (has failed|is not available)`)
 
 func (a Advisor) forCharts(cause diagnosis.Problem) []Suggestion {
-	if cause.Kind == helmv1.HelmReleaseProxyKind {
+	namespace := operations.NamespaceFlag(cause.GetNamespace())
+	if cause.Kind == helmv1.HelmReleaseProxyKind && a.Tree.Cluster == nil && len(a.Tree.Releases) > 0 { // it was reached from its chart
+		return []Suggestion{advice("for the steps in its Cluster:"), run("slipway why helmreleaseproxy/%s%s", cause.GetName(), namespace)}
+	} else if cause.Kind == helmv1.HelmReleaseProxyKind {
 		return a.forRelease(cause)
 	}
-	namespace := operations.NamespaceFlag(cause.GetNamespace())
 	switch found := stoppingCluster.FindStringSubmatch(cause.Condition.Message); {
 	case cause.Condition.Reason == helmv1.WaveStoppedReason && found != nil:
 		return []Suggestion{

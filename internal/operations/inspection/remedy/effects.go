@@ -45,7 +45,7 @@ var effects = []struct {
 	{Cures, regexp.MustCompile(`\| kubectl --kubeconfig .* apply -f -$`)},
 	{Looks, regexp.MustCompile(`^slipway .* --dry-run$`)},
 	{LosesData, regexp.MustCompile(`^slipway (volume (discard|restore)|recover|snapshot restore|host release|rollout restart) |^kubectl delete machine`)},
-	{Looks, regexp.MustCompile(`^slipway (get|why|logs|status|host check|rollout status|\w+ list)\b|^docker (ps|logs|info)\b`)},
+	{Looks, regexp.MustCompile(`^slipway (get|describe|why|logs|status|host check|volume backups|rollout status|\w+ list)\b|^docker (ps|logs|info)\b`)},
 	{Looks, regexp.MustCompile(kubectlPrefix + `(get|describe|logs) `)},
 	{Cures, regexp.MustCompile(`^slipway (repair|image build|addons enable|rollout resume|down) |^slipway .* --(done|retry)\b|^docker unpause `)},
 	{Cures, regexp.MustCompile(kubectlPrefix + `(delete pods?|patch|scale|set|rollout (restart|undo)|uncordon) `)},

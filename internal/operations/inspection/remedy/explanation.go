@@ -5,8 +5,11 @@ package remedy
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
@@ -23,6 +26,8 @@ import (
 type Explanation struct {
 	Object string `json:"object"`
 	Ready  bool   `json:"done"`
+	// NoStatus is true for a template or another object on which no controller reports. Ready then only means that it exists.
+	NoStatus bool `json:"noStatus,omitempty"`
 	// Chain begins with the object and ends with the root cause.
 	Chain     []explainedCause `json:"chain,omitempty"`
 	RootCause string           `json:"rootCause,omitempty"`
@@ -43,7 +48,11 @@ type Explanation struct {
 	Commands []Command `json:"commands,omitempty"`
 
 	ordinaryUntil time.Time
+	proceeds      bool
 }
+
+// Proceeds reports whether the root cause ends with time.
+func (e Explanation) Proceeds() bool { return e.proceeds }
 
 // InProgress reports whether the root cause is a normal step of a creation, a rollout or an update, and has not taken unusually long.
 func (e Explanation) InProgress(now time.Time) bool {
@@ -91,13 +100,14 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 			e.Notes = append(e.Notes, saved.Message)
 		}
 	}
-	e.Notes = slices.Concat(e.Notes, AddonNotes(start), diagnosis.SettingNotes(a.Tree, start))
+	e.Notes = slices.Concat(e.Notes, AddonNotes(start), diagnosis.SettingNotes(a.Tree, start), kindNotes(start))
 	e.Notes = append(e.Notes, diagnosis.RepairNotes(a.Tree, start)...)
 	for part := &e; part != nil; part = part.Child {
 		e.Commands = append(e.Commands, commandsIn(part.Next)...)
 	}
 	for _, found := range diagnosis.Findings(a.Tree, start) {
 		c := found.Condition
+		found.NeedsAction = found.NeedsAction || found.Root && e.NeedsAction
 		e.Findings = append(e.Findings, Finding{found.String(), c.Type, c.Reason, c.Message, found.NeedsAction, found.LevelAt(time.Now()) == diagnosis.Failed})
 		if !found.Root {
 			next := a.forWarning(found)
@@ -128,7 +138,7 @@ func (a Advisor) Explain(start clustertree.Object) Explanation {
 	if len(chain.Problems) > 0 {
 		return a.explainProblem(start, chain)
 	}
-	e := Explanation{Object: start.String(), Ready: true, AlsoNotReady: chain.AlsoNotReady}
+	e := Explanation{Object: start.String(), Ready: true, NoStatus: diagnosis.HasNoStatus(start), AlsoNotReady: chain.AlsoNotReady}
 	if worst := diagnosis.WorstChild(a.Tree, chain); worst != nil {
 		child := new(a.Explain(*worst))
 		e.Child, e.Ready = child, false
@@ -153,11 +163,56 @@ func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 		e.Chain = append(e.Chain, explainedCause{Object: problem.String(), Condition: problem.Condition})
 	}
 	e.stateConnectionOnce(cause)
-	e.ordinaryUntil = diagnosis.OrdinaryUntil(a.Tree, cause)
+	e.ordinaryUntil, e.proceeds = diagnosis.OrdinaryUntil(a.Tree, cause), cause.Proceeds()
+	if blocking := a.blockedCluster(cause); blocking != "" {
+		e.NeedsAction, e.Notes = true, append(e.Notes, blocking)
+	}
 	if paused := diagnosis.RolloutPaused(start); paused != nil && chain.Problems[0].Condition.Type != paused.Type {
 		e.Notes = append(e.Notes, fmt.Sprintf("%s is also paused (spec.paused) and does not replace machines; resume it with: slipway rollout resume "+
 			"machinedeployment/%s%s",
 			start, shell.Quote(start.GetName()), operations.NamespaceFlag(start.GetNamespace())))
 	}
 	return e
+}
+
+// blockedCluster describes the root cause of the Cluster for which an object waits; empty if that needs no action.
+func (a Advisor) blockedCluster(cause diagnosis.Problem) string {
+	key, found := cause.AwaitedCluster()
+	if !found || a.ReadCluster == nil || cause.NeedsAction || cause.Proceeds() || cause.IsHeld() {
+		return ""
+	}
+	tree, err := a.ReadCluster(key)
+	if err != nil { // the next step shows it
+		return ""
+	}
+	for _, finding := range diagnosis.Findings(tree, clustertree.OfCluster(tree.Cluster)) {
+		if finding.Root && finding.NeedsAction {
+			return fmt.Sprintf("Cluster %s needs action: %s", key.Name, diagnosis.CauseText(finding.Problem))
+		}
+	}
+	return ""
+}
+
+// SilentBlock returns the kind of the root cause if that seems to need no action, although it is no normal step; otherwise it is empty.
+// The events by which controllers report blocked objects expire after an hour.
+func (e Explanation) SilentBlock(now time.Time) (kind string) {
+	if e.Child != nil {
+		return e.Child.SilentBlock(now)
+	}
+	if len(e.Chain) == 0 || e.NeedsAction || e.InProgress(now) || e.AwaitsWindow() || e.Replacement != "" {
+		return ""
+	}
+	kind, _, _ = strings.Cut(e.Chain[len(e.Chain)-1].Object, "/")
+	return kind
+}
+
+// WithBlock returns the Advisor with the event by which a controller reports a blocked object, which is given as "Kind namespace/name".
+func (a Advisor) WithBlock(name, reason, message string) Advisor {
+	for _, object := range a.Tree.Objects() {
+		if name == object.Kind+" "+object.GetNamespace()+"/"+object.GetName() {
+			event := eventsv1.Event{Regarding: corev1.ObjectReference{UID: object.GetUID()}, Reason: reason, Note: message}
+			a.Tree.BlockedEvents = append(slices.Clip(a.Tree.BlockedEvents), event)
+		}
+	}
+	return a
 }

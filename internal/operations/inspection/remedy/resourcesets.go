@@ -13,7 +13,7 @@ import (
 
 func (a Advisor) forResourceSet(cause diagnosis.Problem) []Suggestion {
 	if !cause.NeedsAction {
-		return nil
+		return whyAwaited(cause)
 	}
 	if cause.Condition.Reason == addonsv1.WrongSecretTypeReason {
 		return []Suggestion{advice("the type of a Secret cannot change; create it again with the type " + string(addonsv1.ClusterResourceSetSecretType))}

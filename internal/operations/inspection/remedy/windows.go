@@ -18,10 +18,7 @@ import (
 
 func (a Advisor) forWindow(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
-	switch {
-	case cause.Kind == maintenancev1.MaintenancePolicyKind:
-		return []Suggestion{run("kubectl describe maintenancepolicy %s%s", cause.GetName(), namespace)}
-	case !cause.IsHeld() && !machines.AwaitsUpgrade(cause.Condition) || a.Tree.Cluster == nil:
+	if !cause.IsHeld() && !machines.AwaitsUpgrade(cause.Condition) || a.Tree.Cluster == nil {
 		return nil
 	}
 	return []Suggestion{

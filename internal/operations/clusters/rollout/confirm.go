@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/simulate"
+)
+
+// PassingControllers take a change from a Cluster to its Machines.
+var PassingControllers = append([]string{"machineset", "machinepool", "kubeadmcontrolplane"}, StartingControllers...)
+
+// Confirmed leaves the need for action to the problems that no next step of the controllers can solve. Statuses cannot show that: they are
+// written before the steps, and a new template changes no generation. The plans are from the PassingControllers, and older than the tree.
+func Confirmed(ctx context.Context, c client.Client, tree clustertree.Tree, problems []diagnosis.Problem, plans []simulate.ControllerPlan,
+) []diagnosis.Problem {
+	awaitsClass := Status{}.NotStarted(ctx, c, tree.Cluster, nil) != ""
+	read := clustertree.NewTemplateReader(ctx, c, tree.Cluster.Namespace)
+	return diagnosis.WithoutOutdated(tree, problems, func(p diagnosis.Problem, source clustertree.Object) bool {
+		if source.Kind == clusterv1.ClusterKind && awaitsClass || source.String() == p.String() && hasGotTemplates(tree, p, read) {
+			return true
+		}
+		return slices.ContainsFunc(plans, func(next simulate.ControllerPlan) bool {
+			return next.Object == source.Kind+" "+client.ObjectKey{Namespace: source.GetNamespace(), Name: source.GetName()}.String() && acts(tree, source, next)
+		})
+	})
+}
+
+// acts is false for a step that fails, which stays the next one.
+func acts(tree clustertree.Tree, object clustertree.Object, next simulate.ControllerPlan) bool {
+	// Without a connection to its cluster, a control plane would always change the conditions of its Machines.
+	if object.Kind == clustertree.KubeadmControlPlaneKind.Kind && !slices.ContainsFunc(next.Actions, func(step simulate.PlannedAction) bool {
+		return strings.HasPrefix(step.Action, "create ") || strings.HasPrefix(step.Action, "delete ")
+	}) {
+		return false
+	}
+	return next.Outcome == string(plan.Acting) && !slices.ContainsFunc(object.Conditions, func(c metav1.Condition) bool {
+		return diagnosis.FailureEvent(tree, object.GetUID(), c) != nil ||
+			slices.ContainsFunc(next.Actions, func(step simulate.PlannedAction) bool { return strings.Contains(c.Message, step.Action+": ") })
+	})
+}
+
+// hasGotTemplates is needed for a control plane, whose plan has no step without a connection to its cluster.
+func hasGotTemplates(tree clustertree.Tree, p diagnosis.Problem, read clustertree.TemplateReader) bool {
+	event := diagnosis.BlockedEvent(tree, p.GetUID(), p.Condition)
+	return event != nil && event.Reason == "TemplateNotAvailable" && strings.Contains(event.Note, "does not exist") &&
+		!slices.ContainsFunc(clustertree.References(p.Object), func(reference clustertree.Reference) bool {
+			template, _ := read(reference.Kind, reference.Name)
+			return template == nil
+		})
+}
