@@ -329,7 +329,7 @@ func TestCommandsOnAPIServer(t *testing.T) {
 		{"rollout restart kcp/demo-control-plain", "did you mean demo-control-plane?"},
 		{"why cluster/demo", ": DockerCluster/demo: no controller has reported a condition yet"},
 		{"why kcp demo-control-plane -o json", `"object": "KubeadmControlPlane/demo-control-plane"`},
-		{"why dockermachinetemplate/demo-workers-v1-37-1", "is ready."},
+		{"why dockermachinetemplate/demo-workers-v1-37-1", "has no status"},
 		{"why machin/demo", `does not serve kind "machin"; did you mean machine`},
 		{"upgrade cluster demo --to v1.39.0", "skips a minor version"},
 		{"upgrade cluster demo --to v1.36.0 --dry-run", "Kubernetes does not support downgrades"},
