@@ -265,6 +265,9 @@ shards:
 - name: sim-transfers
   steps:
   - {name: transfers, run: make sim KIND=transfers}
+- name: sim-starts
+  steps:
+  - {name: starts, run: make sim KIND=starts}
 - name: sim-windows
   steps:
   - {name: windows, run: make sim KIND=windows}

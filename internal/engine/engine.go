@@ -88,11 +88,12 @@ func New(mgr manager.Manager, options Options) *Engine {
 	if options.Known != nil {
 		apiReader, writer = options.Known, options.Known.Writer(writer)
 	}
+	starts := NewStartQueue(startsPerProcessor*goruntime.GOMAXPROCS(0), time.Now, func(pause time.Duration, do func()) { time.AfterFunc(pause, do) })
 	return &Engine{
 		manager: mgr, options: options, now: now,
 		cache: mgr.GetCache(), apiReader: apiReader, writer: writer,
 		providerKinds: &providerKinds{reader: mgr.GetCache(), mapper: mgr.GetRESTMapper(), roles: map[kindRole]bool{}, health: options.Providers},
-		pacer:         writePacer{debounceMin: debounceMin, starts: newStartQueue(startsPerProcessor * goruntime.GOMAXPROCS(0))},
+		pacer:         writePacer{debounceMin: debounceMin, starts: starts},
 		indexed:       map[indexedKind]bool{},
 	}
 }
@@ -137,8 +138,9 @@ func (r *reconciler) start() error {
 		ReconciliationTimeout: 10 * time.Minute,
 		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](100*time.Millisecond, 30*time.Second),
 		NewQueue: func(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) queue {
-			r.queue = newFairQueue(name, concurrency, limiter)
-			return r.queue
+			fair := newFairQueue(name, concurrency, limiter)
+			r.wake = func(key Key) { addKey(fair, key, priorityDefault) }
+			return fair
 		},
 	})
 	if err != nil {

@@ -20,6 +20,8 @@ const (
 	// priorityRequested is for changes of users: a new spec, or a deletion.
 	priorityRequested = 10
 	priorityDefault   = 0
+	// priorityOffsetOfStarts is added for the objects of new clusters.
+	priorityOffsetOfStarts = -20
 	// priorityInitialList is for the objects that exist when the process starts. Those being deleted
 	// have priorityRequested, because a user may have deleted them while no process was running.
 	priorityInitialList = handler.LowPriority
@@ -33,6 +35,7 @@ func (r *reconciler) eventHandler(input Input) handler.EventHandler {
 		if object == nil {
 			return
 		}
+		priority = r.priorityOf(object, priority)
 		reader := &reader{Reader: r.engine.cache, reconciler: r, now: r.engine.now()}
 		for _, key := range input.keys(ctx, reader, object) {
 			r.eventTimes.add(key, reader.now)

@@ -31,10 +31,13 @@ var (
 	barrierWaits = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "slipway_barrier_waits_total", Help: "Reconciles postponed because the cache did not show the own writes of the controller.",
 	}, []string{"controller"})
+	clustersWaiting = prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "slipway_clusters_waiting_to_start", Help: "New clusters whose keys and Machines wait for their turn in this process.",
+	})
 )
 
 func init() {
-	metrics.Registry.MustRegister(plansTotal, plansRefused, plansRepeated, actionsTotal, eventToApplied, barrierWaits)
+	metrics.Registry.MustRegister(plansTotal, plansRefused, plansRepeated, actionsTotal, eventToApplied, barrierWaits, clustersWaiting)
 }
 
 func (r *reconciler) countPlan(outcome plan.Outcome) {

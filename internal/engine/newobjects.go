@@ -17,9 +17,9 @@ import (
 // newFor is the age up to which an object is new.
 const newFor = 30 * time.Second
 
-// isNew reports whether an object was created a moment ago, or its cluster has just left the startQueue. The copy of a move has the age of its original.
+// isNew reports whether an object was created a moment ago, or its cluster has just left the StartQueue. The copy of a move has the age of its original.
 func (p *writePacer) isNew(object client.Object, now time.Time) bool {
-	return object.GetDeletionTimestamp() == nil && (now.Sub(lifecycle.Created(object).Time).Abs() < newFor || p.starts.isRecent(clusterKeyOf(object)))
+	return object.GetDeletionTimestamp() == nil && (now.Sub(lifecycle.Created(object).Time).Abs() < newFor || p.starts.hasJustWaited(clusterKeyOf(object)))
 }
 
 // isStarting reports whether an object is new, and its status does not show it as ready yet.

@@ -28,20 +28,27 @@ type writePacer struct {
 	// average is the duration of recent writes, in nanoseconds.
 	average atomic.Int64
 	// next is the time of the next free slot, in nanoseconds since 1970.
-	next   atomic.Int64
-	steps  clusterSteps
-	starts startQueue
+	next atomic.Int64
+	// nextOfStarts is that of new clusters. They have their own slots, so that a burst of them delays no report of a running cluster.
+	nextOfStarts atomic.Int64
+	steps        clusterSteps
+	// starts may be nil.
+	starts *StartQueue
 }
 
 // takeSlot returns the time of the next free slot and reserves it.
-func (p *writePacer) takeSlot(now time.Time) time.Time {
+func (p *writePacer) takeSlot(cluster Key, now time.Time) time.Time {
+	slots := &p.next
+	if p.starts.isStarting(cluster) {
+		slots = &p.nextOfStarts
+	}
 	for {
-		next := p.next.Load()
+		next := slots.Load()
 		slot := max(next, now.UnixNano())
 		if slot > now.Add(slotDelayMax).UnixNano() {
 			return now.Add(slotDelayMax)
 		}
-		if p.next.CompareAndSwap(next, slot+slotInWrites*p.average.Load()) {
+		if slots.CompareAndSwap(next, slot+slotInWrites*p.average.Load()) {
 			return time.Unix(0, slot)
 		}
 	}

@@ -31,25 +31,25 @@ func TestPacerSlots(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	idle := writePacer{}
 	for range 3 {
-		if turn := idle.takeSlot(now); !turn.Equal(now) {
+		if turn := idle.takeSlot(Key{}, now); !turn.Equal(now) {
 			t.Errorf("with a fast server the next slot is in %s", turn.Sub(now))
 		}
 	}
 	busy := writePacer{}
 	busy.average.Store(int64(25 * time.Millisecond))
 	for i := range 10 {
-		if turn := busy.takeSlot(now); !turn.Equal(now.Add(time.Duration(i) * 100 * time.Millisecond)) {
+		if turn := busy.takeSlot(Key{}, now); !turn.Equal(now.Add(time.Duration(i) * 100 * time.Millisecond)) {
 			t.Errorf("slot %d is in %s", i, turn.Sub(now))
 		}
 	}
 	for range 1000 {
-		busy.takeSlot(now)
+		busy.takeSlot(Key{}, now)
 	}
-	if turn := busy.takeSlot(now); !turn.Equal(now.Add(slotDelayMax)) {
+	if turn := busy.takeSlot(Key{}, now); !turn.Equal(now.Add(slotDelayMax)) {
 		t.Errorf("after a thousand slots the next one is in %s", turn.Sub(now))
 	}
 	later := now.Add(time.Minute)
-	if turn := busy.takeSlot(later); !turn.Equal(later) {
+	if turn := busy.takeSlot(Key{}, later); !turn.Equal(later) {
 		t.Errorf("a minute later the next slot is in %s", turn.Sub(later))
 	}
 }

@@ -55,6 +55,8 @@ type reader struct {
 	failure    *plan.Failure
 	// providerMissing is set after a read of a kind that no provider serves.
 	providerMissing bool
+	// askedForTurn is set by AwaitsTurn.
+	askedForTurn bool
 }
 
 func (r *reader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {

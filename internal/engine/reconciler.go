@@ -35,7 +35,7 @@ type reconciler struct {
 	log          logr.Logger
 	recorder     events.EventRecorder
 	watch        func(source.Source) error
-	queue        queue // nil in a Stepper
+	wake         func(Key)
 	decide       func(context.Context, *reader, Key) (*decision, error)
 	// setAsideManager is the field manager of the condition SetAside.
 	setAsideManager string
@@ -152,10 +152,6 @@ func decide[Snapshot, Status any](ctx context.Context, r *reconciler, c Controll
 
 // reconcileKey observes, plans and applies once.
 func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Result, error) {
-	cluster, waits := r.awaitsStart(ctx, key)
-	if waits {
-		return reconcile.Result{}, nil
-	}
 	pacer, state := &r.engine.pacer, r.state(key)
 	pending, err := r.notYetCached(ctx, state.pendingWrites)
 	if err != nil {
@@ -165,20 +161,14 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 	state.pendingWrites, state.readOwner = pending, ownerProof{}
 	if len(pending) > 0 {
 		barrierWaits.WithLabelValues(r.name).Inc()
-		pacer.starts.whileBusy(cluster, pacer.progressDebounce)
+		pacer.starts.keepBusy(state.cluster, pacer.progressDebounce())
 		// The pause grows with the age of the write.
 		age := r.engine.now().Sub(pending[0].sentAt)
 		return reconcile.Result{RequeueAfter: min(max(age/10, 10*time.Millisecond), time.Second)}, nil
 	}
 
 	reader := &reader{Reader: r.engine.cache, reconciler: r, key: key, now: r.engine.now(), failure: state.failure}
-	var decided *decision
-	pacer.starts.whileBusy(cluster, func() time.Duration {
-		if decided, err = r.decide(ctx, reader, key); decided == nil || len(decided.actions) == 0 {
-			return 0
-		}
-		return pacer.progressDebounce()
-	})
+	decided, err := r.decideWithStarts(ctx, reader, state)
 	if err != nil {
 		r.countPlan(plan.Outcome{Kind: "Error", Reason: "ObserveFailed"})
 		r.flushStatus(ctx, state)

@@ -17,6 +17,8 @@ import (
 type objectState struct {
 	// uid identifies the object. The state of another object with the same name does not count.
 	uid types.UID
+	// cluster is that of the last plan, in a process with a StartQueue.
+	cluster Key
 	// pendingWrites are not yet in the cache.
 	pendingWrites []pendingWrite
 	// readOwner is the last owner that the API server has confirmed for the current plan.
@@ -75,9 +77,7 @@ func (r *reconciler) state(key Key) *objectState {
 
 func (r *reconciler) forget(key Key) {
 	r.eventTimes.take(key)
-	if r.kind.GroupKind() == clusterGroupKind {
-		r.engine.pacer.starts.leave(key)
-	}
+	r.engine.pacer.starts.leave(r.idOf(key))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if state := r.states[key]; state != nil {

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 )
 
 // writeStatus writes the status of a plan if the object shows another one and the write is due.
@@ -29,6 +30,7 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 			return nil
 		}
 	}
+	state.status.cluster = state.cluster
 	if !state.status.isDue(decided.status, urgency, pacer, now) {
 		return nil
 	}
@@ -92,6 +94,8 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 		result = soon // a move waits for it
 	case before == nil:
 		result = debounced // others may wait for the first status
+	case decided.outcome.Reason == starts.WaitingReason:
+		result = debounced // commands explain the wait by it
 	}
 	for _, fields := range []map[string]any{after, before} {
 		for field := range fields {

@@ -27,6 +27,8 @@ const (
 // other work. It also backs off when another client keeps writing another status: two processes that
 // both act as leader for a while see different things, and would overwrite each other in a tight loop.
 type statusWriter struct {
+	// cluster selects the slots.
+	cluster Key
 	// pending is the status of the last plan while it is not written; may be nil.
 	pending *pendingUpdate
 	// lastHash is the status written last, lastTime the time of that write, and overwrites the number
@@ -58,7 +60,7 @@ func (w *statusWriter) isDue(status *unstructured.Unstructured, urgency urgency,
 	w.pending = w.pending.next(hash, now, debounce)
 	w.pending.object = status
 	if urgency == inSlot {
-		w.pending.waitForSlot(pacer, now)
+		w.pending.waitForSlot(pacer, w.cluster, now)
 	}
 	if w.pending.due.After(now) {
 		return false
@@ -123,9 +125,9 @@ func (u *pendingUpdate) next(hash uint64, now time.Time, debounce time.Duration)
 }
 
 // waitForSlot delays an update until its slot.
-func (u *pendingUpdate) waitForSlot(pacer *writePacer, now time.Time) {
+func (u *pendingUpdate) waitForSlot(pacer *writePacer, cluster Key, now time.Time) {
 	if u.slot.IsZero() {
-		u.slot = pacer.takeSlot(now)
+		u.slot = pacer.takeSlot(cluster, now)
 	}
 	if u.due.Before(u.slot) {
 		u.due = u.slot

@@ -38,7 +38,10 @@ type StepperOptions struct {
 	Operators map[string]Operator
 	// Governor limits the actions of all controllers; nil for no limit.
 	Governor Governor
-	Now      func() time.Time
+	// Starts makes new clusters take turns; may be nil. Wake must then schedule a reconcile.
+	Starts *StartQueue
+	Wake   func(controller string, key Key)
+	Now    func() time.Time
 	// EventRecorder and Log may be nil.
 	EventRecorder recorder.EventRecorder
 	Log           logr.LogSink
@@ -88,11 +91,12 @@ func NewStepper[Snapshot, Status any](options StepperOptions, c Controller[Snaps
 		options: Options{Workloads: options.Workloads, Operators: options.Operators, Governor: options.Governor, Now: options.Now},
 		cache:   options.Cache, apiReader: options.APIReader, writer: options.Writer,
 		providerKinds:  &providerKinds{reader: options.Cache, mapper: options.Mapper, roles: map[kindRole]bool{}},
-		pacer:          writePacer{debounceMin: debounceMin},
+		pacer:          writePacer{debounceMin: debounceMin, starts: options.Starts},
 		withoutManager: true,
 	}
 	r := newReconciler(e, c)
 	r.watch = func(source.Source) error { return nil }
+	r.wake = func(key Key) { options.Wake(c.Name, key) }
 	s := &Stepper{reconciler: r, inputKinds: make([]schema.GroupVersionKind, len(r.inputs))}
 	for i, input := range r.inputs {
 		if input.object != nil {

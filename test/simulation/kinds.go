@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/reboots"
 	"github.com/slipway-project/slipway/test/simulation/rebuilds"
 	"github.com/slipway-project/slipway/test/simulation/restores"
+	"github.com/slipway-project/slipway/test/simulation/starts"
 	"github.com/slipway-project/slipway/test/simulation/transfers"
 	"github.com/slipway-project/slipway/test/simulation/updates"
 	"github.com/slipway-project/slipway/test/simulation/volumes"
@@ -24,7 +25,7 @@ import (
 // Kinds are all kinds of runs. The first is the default.
 var Kinds = []*core.Kind{
 	mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind,
-	reboots.Kind, addons.Kind, rebuilds.Kind, charts.Kind, transfers.Kind,
+	reboots.Kind, addons.Kind, rebuilds.Kind, charts.Kind, transfers.Kind, starts.Kind,
 }
 
 // KindNamed returns one of Kinds.

@@ -48,6 +48,8 @@ type Snapshot struct {
 	Gate windows.Gate
 	// AwaitedSettings holds the keys and the first Machine back.
 	AwaitedSettings string
+	// AwaitsTurn does so while other new clusters start.
+	AwaitsTurn bool
 	// ReferringClusters are the sorted names of the Clusters whose controlPlaneRef names the control
 	// plane.
 	ReferringClusters []string
@@ -180,6 +182,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		all, err := gates.Settings(ctx, reader, key.Namespace)
 		if s.AwaitedSettings = settings.Awaited(all, s.Cluster, controlPlane); err != nil || s.AwaitedSettings != "" {
 			return s, err
+		}
+		if s.AwaitsTurn = engine.AwaitsTurn(reader, s.Cluster); s.AwaitsTurn {
+			return s, nil
 		}
 	}
 	if err := observeObjects(ctx, reader, &s); err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -77,6 +78,9 @@ func decide(s *state) plan.Decision {
 	}
 	if s.AwaitedSettings != "" {
 		return plan.Wait("WaitingForSettings", s.AwaitedSettings)
+	}
+	if s.AwaitsTurn {
+		return starts.Hold()
 	}
 	if actions := recordInitialized(s); len(actions) > 0 {
 		return plan.Act("NotingInitialization", "", actions...)

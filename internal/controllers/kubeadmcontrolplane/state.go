@@ -33,7 +33,7 @@ type state struct {
 	replicas, maxSurge int
 	// stackedEtcd is true when etcd runs on the Machines, so that each is a member of it.
 	stackedEtcd bool
-	// observed is false while the control plane is paused or being deleted: observe then reads neither the objects of the
+	// observed is false while the control plane is paused, being deleted or held before its start: observe then reads neither the objects of the
 	// Machines nor the workload cluster.
 	observed bool
 	// initialized is true once machines can join the control plane.
@@ -109,7 +109,8 @@ func newState(snapshot Snapshot) *state {
 	spec := snapshot.ControlPlane.Spec
 	s := &state{
 		Snapshot: snapshot, replicas: replicas(snapshot.ControlPlane), maxSurge: 1, stackedEtcd: !hasExternalEtcd(snapshot.ControlPlane),
-		observed: managesMachines(snapshot), initialized: isInitialized(snapshot), holdsNoData: holdsNoData(snapshot),
+		observed:    managesMachines(snapshot) && snapshot.AwaitedSettings == "" && !snapshot.AwaitsTurn,
+		initialized: isInitialized(snapshot), holdsNoData: holdsNoData(snapshot),
 		all: machineStates(snapshot, snapshot.Machines), orphans: machineStates(snapshot, snapshot.Orphans),
 	}
 	if s.holdsNoData && slices.ContainsFunc(s.all, s.mayInitialize) {

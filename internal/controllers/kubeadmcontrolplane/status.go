@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
 
@@ -134,7 +135,7 @@ func availableCondition(s *state, outcome plan.Outcome) metav1.Condition {
 		return conditions.False(condition, clusterv1.NotAvailableReason, "the control plane is being deleted")
 	case !s.initialized:
 		message := "the control plane is not initialized yet"
-		if s.LastFailure != nil || outcome.Kind == plan.Blocked {
+		if s.LastFailure != nil || outcome.Kind == plan.Blocked || s.AwaitsTurn {
 			message += ": " + causeMessage(s, outcome)
 		}
 		return conditions.False(condition, clusterv1.NotAvailableReason, message)
@@ -275,7 +276,7 @@ func remediatingCondition(s *state) metav1.Condition {
 
 func scalingUpCondition(s *state, outcome plan.Outcome) metav1.Condition {
 	scalingUp := func(message string) metav1.Condition {
-		return conditions.True(clusterv1.ScalingUpCondition, clusterv1.ScalingUpReason, message)
+		return conditions.True(clusterv1.ScalingUpCondition, starts.ReasonOr(outcome, clusterv1.ScalingUpReason), message)
 	}
 	incomplete := slices.ContainsFunc(s.active, func(machine *machineState) bool { return isIncomplete(machine.Machine, machine.MachineObjects) })
 	blocked := checkMaximum(s)

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
@@ -35,6 +36,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// Gate is the verdict of the maintenance windows.
 	Gate windows.Gate
+	// AwaitsTurn holds the first Machines of a cluster back while other new clusters start.
+	AwaitsTurn bool
 	// SuccessorTemplateErr explains, while the gate is closed, why a template of the MachineDeployment cannot be read.
 	SuccessorTemplateErr string
 	// Deployment is the MachineDeployment that owns the MachineSet; nil if there is none.
@@ -145,7 +148,18 @@ func observeMachines(ctx context.Context, reader engine.Reader, s *Snapshot) err
 	}
 	slices.Sort(s.ControlPlaneVersions)
 	s.ControlPlaneVersions = slices.Compact(s.ControlPlaneVersions)
+	s.AwaitsTurn = createsFirstMachines(*s, list.Items) && engine.AwaitsTurn(reader, s.Cluster)
 	return nil
+}
+
+// createsFirstMachines reports whether the MachineSet would begin a new cluster. Machines prove a start also when all statuses are lost.
+func createsFirstMachines(s Snapshot, listed []clusterv1.Machine) bool {
+	if s.Cluster == nil || s.Cluster.DeletionTimestamp != nil || s.MachineSet.DeletionTimestamp != nil || ptr.Deref(s.MachineSet.Spec.Replicas, 1) == 0 {
+		return false
+	}
+	paused, _ := lifecycle.Paused(s.Cluster, s.MachineSet)
+	return !paused && !ptr.Deref(s.Cluster.Status.Initialization.ControlPlaneInitialized, false) &&
+		!slices.ContainsFunc(listed, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName == s.Cluster.Name })
 }
 
 // observeObjects reads the objects of Machines. After the bootstrap data or the host exists, an object that was deleted does

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 	"github.com/slipway-project/slipway/internal/model/safety/precedence"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
@@ -229,6 +230,9 @@ func scaleUp(s state) plan.Decision {
 	case have < want:
 		if problem := preflight(s.Snapshot); problem != nil {
 			return *problem
+		}
+		if s.AwaitsTurn { // the initialization of another provider's control plane ends the wait, and causes no event
+			return starts.Hold().RecheckAt(s.Now.Add(unreadableRecheck))
 		}
 		if isSurgeBetweenWindows(s) {
 			return plan.Wait("WaitingForMachineDeployment", templateOwner(s.Snapshot)+" has enough Machines, and no maintenance window is open")

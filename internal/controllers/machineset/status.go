@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -85,7 +86,7 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 	if check := machines.FailedCheck(outcome); check != "" {
 		message += fmt.Sprintf(" (the %q preflight check failed)", check)
 	}
-	return conditions.True(clusterv1.ScalingUpCondition, clusterv1.ScalingUpReason, message)
+	return conditions.True(clusterv1.ScalingUpCondition, starts.ReasonOr(outcome, clusterv1.ScalingUpReason), message)
 }
 
 func scalingDownCondition(s state, outcome plan.Outcome) metav1.Condition {

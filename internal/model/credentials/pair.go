@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"runtime"
 	"time"
 )
 
@@ -168,17 +169,26 @@ func signCertificate(template, parent *x509.Certificate, key, parentKey crypto.S
 func newKey(algorithm Algorithm, random io.Reader) (crypto.Signer, error) {
 	switch algorithm {
 	case "", RSA2048:
-		return rsa.GenerateKey(random, 2048)
+		return newRSAKey(random, 2048)
 	case RSA3072:
-		return rsa.GenerateKey(random, 3072)
+		return newRSAKey(random, 3072)
 	case RSA4096:
-		return rsa.GenerateKey(random, 4096)
+		return newRSAKey(random, 4096)
 	case ECDSAP256:
 		return ecdsa.GenerateKey(elliptic.P256(), random)
 	case ECDSAP384:
 		return ecdsa.GenerateKey(elliptic.P384(), random)
 	}
 	return nil, fmt.Errorf("encryption algorithm %q is not one of %s, %s, %s, %s, %s", algorithm, RSA2048, RSA3072, RSA4096, ECDSAP256, ECDSAP384)
+}
+
+// rsaSearches has a place for each processor. More searches end no sooner, and all other goroutines would wait for each of them in turn.
+var rsaSearches = make(chan struct{}, runtime.GOMAXPROCS(0))
+
+func newRSAKey(random io.Reader, bits int) (crypto.Signer, error) {
+	rsaSearches <- struct{}{}
+	defer func() { <-rsaSearches }()
+	return rsa.GenerateKey(random, bits)
 }
 
 // newSerial returns a random positive serial number of at most 127 bits (RFC 5280 allows 20 octets, and not

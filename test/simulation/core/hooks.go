@@ -38,6 +38,8 @@ type Hooks struct {
 	// UnmetGoals returns further reasons why the cluster has not converged.
 	UnmetGoals []func(cluster *unstructured.Unstructured) []string
 
+	// StartLimit is the number of new clusters that a process starts at a time; 0 for no queue.
+	StartLimit int
 	// Environment reacts to changes instead of the cloud, the garbage collector and the invariants of writes.
 	Environment func(before, after *unstructured.Unstructured)
 	// CertificateExpiry returns zero for a node with its first certificates. It is called concurrently.

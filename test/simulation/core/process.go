@@ -24,6 +24,8 @@ type Process struct {
 	Name     string
 	Steppers []*engine.Stepper
 	Cache    *apistore.Store
+	// Starts is nil without Hooks.StartLimit.
+	Starts *engine.StartQueue
 	// changesSeen is the number of changes by kind that the cache shows. catchUpScheduled is true for
 	// kinds with newer changes.
 	changesSeen      map[schema.GroupKind]int
@@ -74,6 +76,10 @@ func (sim *Simulation) StartProcess() *Process {
 		Now: p.LocalNow, Workloads: workloads{p}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{p}}, Governor: governor, OmitText: true,
 		EventRecorder: &secretScanner{sim: sim}, Log: &secretScanner{sim: sim},
 	}
+	if sim.Hooks.StartLimit > 0 {
+		p.Starts = engine.NewStartQueue(sim.Hooks.StartLimit, p.LocalNow, p.afterIfAlive)
+		bench.Starts, bench.Wake = p.Starts, p.Wake
+	}
 	if sim.Hooks.Addons != nil {
 		bench.Workloads = addonWorkloads{workloads{p}}
 	}
@@ -117,6 +123,14 @@ func (sim *Simulation) controllers(next bool) []simulate.Controller {
 }
 
 func (p *Process) LocalNow() time.Time { return p.Sim.Now.Add(p.clockSkew) }
+
+func (p *Process) afterIfAlive(pause time.Duration, do func()) {
+	p.Sim.After(pause, func() {
+		if !p.Dead {
+			do()
+		}
+	})
+}
 
 func (p *Process) Kill(why string) {
 	if p.Dead {

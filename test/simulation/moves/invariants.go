@@ -96,8 +96,9 @@ func (p *Pair) checkComplete() {
 				report("%s is missing", core.KindAndName(object))
 			}
 		}
+		hasKeys := side == side.Home() && (!p.start.CreatedInRun || side.Workload.InitInstance != nil)
 		for _, purpose := range credentials.Purposes() {
-			if name := credentials.SecretName(core.ClusterName, purpose); side == side.Home() && side.Find(core.SecretKind, name) == nil {
+			if name := credentials.SecretName(core.ClusterName, purpose); hasKeys && side.Find(core.SecretKind, name) == nil {
 				report("Secret %s is missing", name)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -74,7 +75,11 @@ func infrastructureStep(tree clustertree.Tree) diagnosis.Step {
 
 func controlPlaneStep(tree clustertree.Tree) diagnosis.Step {
 	s := diagnosis.Step{Title: "Control plane", Done: ptr.Deref(tree.Cluster.Status.Initialization.ControlPlaneInitialized, false)}
-	if !s.Done {
+	switch {
+	case s.Done:
+	case len(diagnosis.AwaitedTurn(tree)) > 0:
+		s.Detail = starts.Message
+	default:
 		s.Cause = firstProblem(diagnosis.ControlPlaneProblems(tree))
 	}
 	return s

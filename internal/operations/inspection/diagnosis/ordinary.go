@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -36,6 +37,9 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 	c := root.Condition
 	if until := ordinaryOutageUntil(c); !until.IsZero() {
 		return until
+	}
+	if c.Reason == starts.WaitingReason {
+		return c.LastTransitionTime.Add(usualTurn)
 	}
 	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
 	if !usual || root.IsHeld() || root.NeedsAction || root.Replacement != nil ||

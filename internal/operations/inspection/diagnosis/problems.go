@@ -106,7 +106,7 @@ func FailureEvent(tree clustertree.Tree, uid types.UID, condition metav1.Conditi
 func Problems(tree clustertree.Tree) []Problem {
 	var list []Problem
 	if tree.Cluster != nil {
-		list = append(ClusterProblems(tree), heldRotation(tree)...)
+		list = slices.Concat(AwaitedTurn(tree), ClusterProblems(tree), heldRotation(tree))
 		if !ptr.Deref(tree.Cluster.Status.Initialization.InfrastructureProvisioned, false) {
 			list = append(list, InfrastructureProblems(tree)...)
 		}

@@ -42,7 +42,7 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 		}
 		return analysis{clustertree.Tree{StartControllers: tree.StartControllers}}.current(start, chain) // no failure of a Cluster explains it
 	}
-	chain := a.withSettings(a.follow(start))
+	chain := a.withSettings(a.withTurn(a.follow(start)))
 	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
 		chain = a.withPreparation(a.withVolumes(start, a.withAddons(start, chain)))
 	}

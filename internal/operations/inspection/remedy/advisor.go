@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -131,6 +132,8 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	case cause.Condition.Reason == configv1.WaitingForSettingsReason && a.Tree.Cluster != nil:
 		name, namespace := a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)
 		return []Suggestion{run("slipway describe cluster %s%s", name, namespace), run("kubectl get clustersettings%s", namespace)}
+	case cause.Condition.Reason == starts.WaitingReason:
+		return []Suggestion{advice("see how far the other clusters are:"), run("slipway get clusters --all-namespaces")}
 	case cause.Condition.Type == configv1.SettingsAppliedCondition:
 		return a.forSettings(cause)
 	case cause.Condition.Type == configv1.ProgramsAvailableCondition:
@@ -249,11 +252,7 @@ func (Advisor) forProvider(diagnosis.Problem) []Suggestion {
 }
 
 func (a Advisor) forSilentProvider(diagnosis.Problem) []Suggestion {
-	text := "check that its provider runs and is not switched off with --disable:"
-	if len(a.Tree.Machines) == 0 {
-		text = "unless it waits for its turn among many new clusters, " + text
-	}
-	return []Suggestion{advice(text), run("slipway provider list"), run("slipway status")}
+	return []Suggestion{advice("check that its provider runs and is not switched off with --disable:"), run("slipway provider list"), run("slipway status")}
 }
 
 func (a Advisor) forTerminalFailure(cause diagnosis.Problem) []Suggestion {

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+const (
+	// startsPerProcessor keeps the processors busy, although each new cluster mostly waits for its requests.
+	startsPerProcessor = 4
+	// yieldFactor divides the limit while a running cluster changes. One place always stays, so that endless changes stop no start.
+	yieldFactor   = 8
+	startsRecheck = 100 * time.Millisecond
+	// startingFor is how long an admitted cluster needs no further turn, and its other work comes after that of running clusters.
+	startingFor = 5 * time.Minute
+)
+
+// StartQueue limits the new clusters that get their keys and Machines at the same time. Hundreds at once would all finish last, and delay
+// running clusters. A cluster counts only while it keeps the controllers busy; see ADR 105. The controllers of a process share one queue.
+type StartQueue struct {
+	limit int
+	now   func() time.Time
+	after func(time.Duration, func())
+
+	mu sync.Mutex
+	// order has the keys of waiting. scheduled is true while a call of advance is due.
+	order     []Key
+	waiting   map[Key]*waitingCluster
+	scheduled bool
+	active    map[Key]*activeCluster
+	// asking and planning have the cluster of each object that waits for it, and of each plan that is being made.
+	asking, planning map[reconcileID]Key
+}
+
+type waitingCluster struct {
+	uid    types.UID
+	askers []asker
+}
+
+type asker struct {
+	id   reconcileID
+	wake func()
+}
+
+// activeCluster has been admitted, or it runs and has begun to change its Machines.
+type activeCluster struct {
+	uid              types.UID
+	since, busyUntil time.Time
+	hasWaited, runs  bool
+}
+
+// NewStartQueue returns a queue with a clock. after calls a function later, and never before it returns.
+func NewStartQueue(limit int, now func() time.Time, after func(time.Duration, func())) *StartQueue {
+	return &StartQueue{
+		limit: limit, now: now, after: after,
+		waiting: map[Key]*waitingCluster{}, active: map[Key]*activeCluster{}, asking: map[reconcileID]Key{}, planning: map[reconcileID]Key{},
+	}
+}
+
+// Ask reports whether a cluster may start, on behalf of a controller and its object. If not, it calls wake when the cluster's turn has come.
+// wake must not call the queue.
+func (q *StartQueue) Ask(cluster client.Object, controller string, object Key, wake func()) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	key, id := client.ObjectKeyFromObject(cluster), reconcileID{Controller: controller, Namespace: object.Namespace, Name: object.Name}
+	if _, plans := q.planning[id]; plans {
+		q.planning[id] = key
+	}
+	if q.asking[id] != key {
+		q.withdraw(id)
+	}
+	if active := q.activeFor(key, startingFor); active != nil && active.uid == cluster.GetUID() && q.waiting[key] == nil {
+		return true
+	}
+	if len(q.order) == 0 && q.hasRoom() {
+		q.activate(key, activeCluster{uid: cluster.GetUID()})
+		return true
+	}
+	if q.waiting[key] == nil {
+		q.order, q.waiting[key] = append(q.order, key), &waitingCluster{}
+		clustersWaiting.Set(float64(len(q.order)))
+	}
+	waiting := q.waiting[key]
+	waiting.uid = cluster.GetUID()
+	if _, asked := q.asking[id]; !asked {
+		q.asking[id], waiting.askers = key, append(waiting.askers, asker{id, wake})
+	}
+	q.schedule()
+	return false
+}
+
+// hasRoom decides on the next start.
+func (q *StartQueue) hasRoom() bool {
+	now, plans := q.now(), map[Key]bool{}
+	for _, key := range q.planning {
+		plans[key] = true
+	}
+	limit, starting := q.limit, 0
+	for key, active := range q.active {
+		switch age := now.Sub(active.since); {
+		case age >= startingFor:
+			delete(q.active, key)
+		case age >= newFor, !plans[key] && !active.busyUntil.After(now):
+		case active.runs:
+			limit = max(q.limit/yieldFactor, 1)
+		default:
+			starting++
+		}
+	}
+	return starting < limit
+}
+
+func (q *StartQueue) activate(cluster Key, active activeCluster) {
+	active.since = q.now()
+	active.busyUntil = active.since.Add(progressFactor * debounceMin)
+	q.active[cluster] = &active
+}
+
+// activeFor returns nil unless a cluster has been active for less than some time.
+func (q *StartQueue) activeFor(cluster Key, longest time.Duration) *activeCluster {
+	if active := q.active[cluster]; active != nil && q.now().Sub(active.since) < longest {
+		return active
+	}
+	return nil
+}
+
+func (q *StartQueue) schedule() {
+	if !q.scheduled && len(q.order) > 0 {
+		q.scheduled = true
+		q.after(startsRecheck, q.advance)
+	}
+}
+
+// advance starts waiting clusters while there is room. Namespaces take turns.
+func (q *StartQueue) advance() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.order) > 0 && q.hasRoom() {
+		first := q.order[0]
+		q.activate(first, activeCluster{uid: q.waiting[first].uid, hasWaited: true})
+		for _, each := range slices.Clone(q.waiting[first].askers) {
+			q.withdraw(each.id)
+			each.wake()
+		}
+		others := slices.DeleteFunc(slices.Clone(q.order), func(key Key) bool { return key.Namespace == first.Namespace })
+		q.order = slices.Concat(others, slices.DeleteFunc(q.order, func(key Key) bool { return key.Namespace != first.Namespace }))
+	}
+	q.scheduled = false
+	q.schedule()
+}
+
+// withdraw ends the wait of an object. Its cluster leaves the queue with the last one.
+func (q *StartQueue) withdraw(id reconcileID) {
+	cluster, asked := q.asking[id]
+	if !asked {
+		return
+	}
+	delete(q.asking, id)
+	waiting := q.waiting[cluster]
+	waiting.askers = slices.DeleteFunc(waiting.askers, func(each asker) bool { return each.id == id })
+	if len(waiting.askers) == 0 {
+		delete(q.waiting, cluster)
+		q.order = slices.DeleteFunc(q.order, func(key Key) bool { return key == cluster })
+		clustersWaiting.Set(float64(len(q.order)))
+	}
+}
+
+// leave is for an object that needs no turn any more.
+func (q *StartQueue) leave(id reconcileID) {
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.withdraw(id)
+}
+
+// beginPlan counts a cluster as busy until the result is called.
+func (q *StartQueue) beginPlan(id reconcileID, cluster Key) (end func()) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.planning[id] = cluster
+	return func() {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		delete(q.planning, id)
+	}
+}
+
+// keepBusy counts a cluster as busy for some more time.
+func (q *StartQueue) keepBusy(cluster Key, duration time.Duration) {
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if active := q.active[cluster]; active != nil {
+		active.busyUntil = q.now().Add(duration)
+	}
+}
+
+// noteChange makes new clusters yield to a running one.
+func (q *StartQueue) noteChange(cluster client.Object) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.activate(client.ObjectKeyFromObject(cluster), activeCluster{uid: cluster.GetUID(), runs: true})
+}
+
+// isStarting reports whether a cluster waits, or has been admitted and not changed since.
+func (q *StartQueue) isStarting(cluster Key) bool {
+	if q == nil {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	active := q.activeFor(cluster, startingFor)
+	return q.waiting[cluster] != nil || active != nil && !active.runs
+}
+
+// hasJustWaited reports whether the wait of a cluster ended a moment ago.
+func (q *StartQueue) hasJustWaited(cluster Key) bool {
+	if q == nil {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	active := q.activeFor(cluster, newFor)
+	return active != nil && active.hasWaited
+}
