@@ -81,6 +81,7 @@ func (r *reconciler) applyActions(ctx context.Context, key Key, state *objectSta
 		case err == nil:
 			applied += count
 			r.engine.pacer.recordStep(decided.object, r.engine.now())
+			r.engine.pacer.starts.keepBusy(state.cluster, r.engine.pacer.progressDebounce())
 		case r.noLongerOwned(ctx):
 			return reconcile.Result{}, nil
 		case count > 1, isConflict(err) && (state.backoff.conflicts < conflictsBeforeFailure || !isRejected(err)):
@@ -181,6 +182,9 @@ func (r *reconciler) write(ctx context.Context, state *objectState, action plan.
 		return operator.Operate(ctx, operate.Operation)
 	}
 	target := action.Target()
+	if target.Cluster.Name == "" {
+		defer r.engine.pacer.starts.beginWork(state.id, state.cluster)()
+	}
 	writer, err := r.writerFor(ctx, target)
 	if err != nil {
 		return err

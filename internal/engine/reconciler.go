@@ -153,6 +153,9 @@ func decide[Snapshot, Status any](ctx context.Context, r *reconciler, c Controll
 // reconcileKey observes, plans and applies once.
 func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Result, error) {
 	pacer, state := &r.engine.pacer, r.state(key)
+	if pacer.starts.yields(state.cluster) {
+		return reconcile.Result{RequeueAfter: yieldRecheck}, nil
+	}
 	pending, err := r.notYetCached(ctx, state.pendingWrites)
 	if err != nil {
 		r.flushStatus(ctx, state)

@@ -3,6 +3,7 @@
 package engine
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -17,6 +18,11 @@ const (
 	// yieldFactor divides the limit while a running cluster changes. One place always stays, so that endless changes stop no start.
 	yieldFactor   = 8
 	startsRecheck = 100 * time.Millisecond
+	// yieldFor is the longest time for which admitted clusters stand still during a burst. They then advance for at least as long.
+	yieldFor     = 10 * time.Second
+	yieldRecheck = time.Second
+	// longestStart ends the turn of a cluster that hangs. A shorter one would admit ever more clusters to an overloaded API server.
+	longestStart = 2 * time.Minute
 	// startingFor is how long an admitted cluster needs no further turn, and its other work comes after that of running clusters.
 	startingFor = 5 * time.Minute
 )
@@ -34,8 +40,10 @@ type StartQueue struct {
 	waiting   map[Key]*waitingCluster
 	scheduled bool
 	active    map[Key]*activeCluster
-	// asking and planning have the cluster of each object that waits for it, and of each plan that is being made.
-	asking, planning map[reconcileID]Key
+	// yieldUntil is the end of the time that is kept for the last change of a running cluster.
+	yieldUntil time.Time
+	// asking has the cluster of each object that waits, and working that of each plan or write in progress.
+	asking, working map[reconcileID]Key
 }
 
 type waitingCluster struct {
@@ -59,7 +67,7 @@ type activeCluster struct {
 func NewStartQueue(limit int, now func() time.Time, after func(time.Duration, func())) *StartQueue {
 	return &StartQueue{
 		limit: limit, now: now, after: after,
-		waiting: map[Key]*waitingCluster{}, active: map[Key]*activeCluster{}, asking: map[reconcileID]Key{}, planning: map[reconcileID]Key{},
+		waiting: map[Key]*waitingCluster{}, active: map[Key]*activeCluster{}, asking: map[reconcileID]Key{}, working: map[reconcileID]Key{},
 	}
 }
 
@@ -69,8 +77,8 @@ func (q *StartQueue) Ask(cluster client.Object, controller string, object Key, w
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	key, id := client.ObjectKeyFromObject(cluster), reconcileID{Controller: controller, Namespace: object.Namespace, Name: object.Name}
-	if _, plans := q.planning[id]; plans {
-		q.planning[id] = key
+	if _, works := q.working[id]; works {
+		q.working[id] = key
 	}
 	if q.asking[id] != key {
 		q.withdraw(id)
@@ -97,16 +105,16 @@ func (q *StartQueue) Ask(cluster client.Object, controller string, object Key, w
 
 // hasRoom decides on the next start.
 func (q *StartQueue) hasRoom() bool {
-	now, plans := q.now(), map[Key]bool{}
-	for _, key := range q.planning {
-		plans[key] = true
+	now, works := q.now(), map[Key]bool{}
+	for _, key := range q.working {
+		works[key] = true
 	}
 	limit, starting := q.limit, 0
 	for key, active := range q.active {
 		switch age := now.Sub(active.since); {
 		case age >= startingFor:
 			delete(q.active, key)
-		case age >= newFor, !plans[key] && !active.busyUntil.After(now):
+		case age >= longestStart, !works[key] && !active.busyUntil.After(now):
 		case active.runs:
 			limit = max(q.limit/yieldFactor, 1)
 		default:
@@ -181,15 +189,18 @@ func (q *StartQueue) leave(id reconcileID) {
 	q.withdraw(id)
 }
 
-// beginPlan counts a cluster as busy until the result is called.
-func (q *StartQueue) beginPlan(id reconcileID, cluster Key) (end func()) {
+// beginWork counts a cluster as busy until the result is called.
+func (q *StartQueue) beginWork(id reconcileID, cluster Key) (end func()) {
+	if q == nil {
+		return func() {}
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.planning[id] = cluster
+	q.working[id] = cluster
 	return func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		delete(q.planning, id)
+		delete(q.working, id)
 	}
 }
 
@@ -210,6 +221,29 @@ func (q *StartQueue) noteChange(cluster client.Object) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.activate(client.ObjectKeyFromObject(cluster), activeCluster{uid: cluster.GetUID(), runs: true})
+	if now := q.now(); len(q.order) > 0 && now.Sub(q.yieldUntil) >= yieldFor {
+		q.yieldUntil = now.Add(yieldFor)
+	}
+}
+
+// yields reports whether the work for an admitted cluster must wait for a running one. The cluster keeps its turn meanwhile.
+func (q *StartQueue) yields(cluster Key) bool {
+	if q == nil {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	now, own := q.now(), q.activeFor(cluster, startingFor)
+	if own == nil || own.runs || !now.Before(q.yieldUntil) {
+		return false
+	}
+	for key, other := range q.active {
+		if other.runs && (other.busyUntil.After(now) || slices.Contains(slices.Collect(maps.Values(q.working)), key)) {
+			own.busyUntil = now.Add(2 * yieldRecheck)
+			return true
+		}
+	}
+	return false
 }
 
 // isStarting reports whether a cluster waits, or has been admitted and not changed since.

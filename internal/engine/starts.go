@@ -33,7 +33,7 @@ func (r *reconciler) decideWithStarts(ctx context.Context, reader *reader, state
 	if pacer.starts == nil {
 		return r.decide(ctx, reader, reader.key)
 	}
-	defer pacer.starts.beginPlan(id, state.cluster)()
+	defer pacer.starts.beginWork(id, state.cluster)()
 	decided, err := r.decide(ctx, reader, reader.key)
 	if decided == nil {
 		return nil, err
@@ -41,12 +41,9 @@ func (r *reconciler) decideWithStarts(ctx context.Context, reader *reader, state
 	if !reader.askedForTurn {
 		pacer.starts.leave(id)
 	}
-	state.cluster = clusterKeyOf(decided.object)
+	state.id, state.cluster = id, clusterKeyOf(decided.object)
 	if running := r.changedCluster(ctx, state.cluster, decided); running != nil {
 		pacer.starts.noteChange(running)
-	}
-	if len(decided.actions) > 0 {
-		pacer.starts.keepBusy(state.cluster, pacer.progressDebounce())
 	}
 	return decided, nil
 }

@@ -20,6 +20,8 @@ import (
 
 const idleTurn = progressFactor * debounceMin
 
+var deletionOfSubject = plan.Delete{Ref: plan.RefTo(machineKind, testMachine()), Takes: plan.Elsewhere, Reason: "it is surplus"}
+
 func testStartQueue(limit int) *StartQueue {
 	return NewStartQueue(limit, time.Now, func(pause time.Duration, do func()) { time.AfterFunc(pause, do) })
 }
@@ -74,11 +76,11 @@ func TestClusterKeepsItsTurnWhileItIsBusy(t *testing.T) {
 	for name, test := range map[string]struct{ planning, busyFor, want time.Duration }{
 		"waits for machines": {0, idleTurn, idleTurn},
 		"generates keys":     {5 * time.Second, time.Second, 6 * time.Second},
-		"hangs":              {time.Hour, 0, newFor},
+		"hangs":              {time.Hour, 0, longestStart},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			q, start, waited := testStartQueue(1), time.Now(), make(chan time.Duration, 1)
-			end := q.beginPlan(reconcileID{Controller: "tested", Namespace: "a", Name: "a1"}, Key{})
+			end := q.beginWork(reconcileID{Controller: "tested", Namespace: "a", Name: "a1"}, Key{})
 			askFor(q, "a1", nil)
 			askFor(q, "a2", func() { waited <- time.Since(start) })
 			time.Sleep(test.planning)
@@ -144,15 +146,14 @@ func TestObjectWaitsWhileItAsks(t *testing.T) {
 }
 
 func TestNewClustersYieldToChangesOfRunningOnes(t *testing.T) {
-	change := plan.Delete{Ref: plan.RefTo(machineKind, testMachine()), Takes: plan.Elsewhere, Reason: "it is surplus"}
 	for name, test := range map[string]struct {
 		runs    bool
 		actions []plan.Action
 		want    int
 	}{
-		"a running cluster changes":   {true, []plan.Action{change}, 1},
+		"a running cluster changes":   {true, []plan.Action{deletionOfSubject}, 1},
 		"a running cluster is steady": {true, nil, 8},
-		"a new cluster changes":       {false, []plan.Action{change}, 8},
+		"a new cluster changes":       {false, []plan.Action{deletionOfSubject}, 8},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := clusterNamed(subjectKey.Namespace, "demo")
@@ -170,6 +171,47 @@ func TestNewClustersYieldToChangesOfRunningOnes(t *testing.T) {
 				t.Errorf("while %s, %d clusters start, want %d; afterwards %d, want 8", name, started, test.want, len(woken))
 			}
 			time.Sleep(time.Minute)
+		})
+	}
+}
+
+// A cluster that looked idle during its writes would let the next ones into an API server that is slow already.
+func TestSlowWriteKeepsTheTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster, start, waited := clusterNamed(subjectKey.Namespace, "demo"), time.Now(), make(chan time.Duration, 1)
+		env, q, _ := envWithStarts(t, 1, cluster, deletionOfSubject)
+		q.Ask(cluster, "other", subjectKey, nil)
+		askFor(q, "next", func() { waited <- time.Since(start) })
+		env.refuse = func(string) error {
+			time.Sleep(40 * time.Second)
+			return nil
+		}
+		env.reconcile()
+		if got := <-waited; got < 40*time.Second {
+			t.Errorf("the next cluster started after %s", got)
+		}
+	})
+}
+
+func TestAdmittedClustersStandStillForAChange(t *testing.T) {
+	for _, burst := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := clusterNamed(subjectKey.Namespace, "demo")
+			env, q, _ := envWithStarts(t, 1, cluster)
+			q.Ask(cluster, "other", subjectKey, nil)
+			env.reconcile()
+			if burst {
+				askFor(q, "next", func() {})
+			}
+			for second := range 20 {
+				q.noteChange(clusterNamed("a", "running"))
+				before := len(env.snapshots)
+				env.reconcile()
+				if stands, want := len(env.snapshots) == before, burst && second < 10; stands != want {
+					t.Errorf("burst: %t; after %d seconds of changes, it stands still: %t", burst, second, stands)
+				}
+				time.Sleep(time.Second)
+			}
 		})
 	}
 }

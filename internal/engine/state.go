@@ -17,7 +17,8 @@ import (
 type objectState struct {
 	// uid identifies the object. The state of another object with the same name does not count.
 	uid types.UID
-	// cluster is that of the last plan, in a process with a StartQueue.
+	// id and cluster are those of the last plan, in a process with a StartQueue.
+	id      reconcileID
 	cluster Key
 	// pendingWrites are not yet in the cache.
 	pendingWrites []pendingWrite
