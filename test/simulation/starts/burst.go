@@ -102,7 +102,7 @@ func protect(sim *core.Simulation, _ core.Step) {
 	sim.SetField(core.ClusterKind, core.ClusterName, "true", "metadata", "annotations", clusterv1.DeletionProtectionAnnotation)
 }
 
-// inspect checks the objects of a cluster that must still wait, and what the commands say about them.
+// inspect checks the objects of a cluster that must still wait, and the reports of commands on them.
 func (b *burst) inspect() {
 	sim := b.sim
 	report := func(format string, arguments ...any) { sim.ReportViolation(invariantOrdinary, format, arguments...) }

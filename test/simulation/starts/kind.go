@@ -59,7 +59,7 @@ var scenarios = map[string]core.Scenario{
 	"a waiting Cluster of a class moves": {DrawSeed: 0x6ab0359fe1d84c72, Start: ofClass, Steps: []core.Step{
 		core.At(20, inspectStep, 0, 0), core.At(21, moves.MoveStep, 0, 0),
 	}},
-	// A new process does not know which clusters have started.
+	// A new process has no record of the clusters that have started.
 	"a running cluster grows during a burst": {DrawSeed: 0xe83d7c41a9f0652b, Start: core.Small, Steps: []core.Step{core.At(5, addStep, 0, 0)}},
 }
 
