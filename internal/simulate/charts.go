@@ -161,6 +161,7 @@ func (r *chartRun) prepare(ctx context.Context, chart *helmv1.HelmChartProxy, wr
 	if _, known := charts.ResolvedOf(chart); !written {
 		delete(metadata.Annotations, waves.MaxChangingAnnotation)
 		delete(metadata.Annotations, waves.FirstAnnotation)
+		delete(metadata.Annotations, waves.MinHealthyAnnotation)
 	} else if !known && chart.DeletionTimestamp == nil { // the rendering reports the errors
 		if source, err := charts.NewSource(chart.Namespace, chart.Spec.ReleaseSettings, r.content.getter(ctx)); err == nil {
 			if answer, err := r.question.Charts.Helm.Resolve(ctx, source); err == nil {
