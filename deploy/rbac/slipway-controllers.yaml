@@ -2095,6 +2095,47 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: slipway-cluster-references
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: object.metadata.generation != oldObject.metadata.generation && oldObject.metadata.?annotations[?"slipway.dev/fixed-fields"].hasValue()
+      && !has(object.metadata.deletionTimestamp) && !dyn(object.spec).?paused.orValue(false)
+      && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
+    name: changed
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - UPDATE
+      resources:
+      - clusters
+  validations:
+  - expression: size(variables.changed) == 0
+    message: the references of a running Cluster cannot change
+    messageExpression: 'string([variables.changed[0]].map(x, "spec." + x + " of a
+      running Cluster cannot change: set it back to " + string(dyn(oldObject.spec)[x].kind)
+      + " " + string(dyn(oldObject.spec)[x].name) + ", or create another Cluster")[0])'
+  variables:
+  - expression: '["infrastructureRef", "controlPlaneRef"].filter(f, f in dyn(oldObject.spec)
+      && f in dyn(object.spec) && dyn(oldObject.spec)[f] != dyn(object.spec)[f])'
+    name: changed
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-cluster-references
+spec:
+  policyName: slipway-cluster-references
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: slipway-topology
 spec:
   failurePolicy: Ignore
@@ -2601,31 +2642,32 @@ spec:
       "slipway.dev/origin", "slipway.dev/v1beta1-fields", "slipway.dev/applied-settings",
       "slipway.dev/addons-report", "slipway.dev/allowed-step", "slipway.dev/allowed-upgrade",
       "slipway.dev/authority-rotation", "slipway.dev/class-revision", "slipway.dev/class-revision-done",
-      "slipway.dev/etcd-restore", "etcd.slipway.dev/snapshots", "slipway.dev/images",
-      "slipway.dev/moves", "slipway.dev/provided-addresses", "slipway.dev/variables",
-      "maintenance.slipway.dev/patched-to", "slipway.dev/kinds-in-use", "slipway.dev/revisions",
-      "slipway.dev/open-wave", "slipway.dev/resets", "slipway.dev/not-applied", "slipway.dev/resolved-chart",
-      "slipway.dev/helm-release", "slipway.dev/in-wave", "slipway.dev/values-template",
-      "slipway.dev/last-cluster", "slipway.dev/hold-join", "slipway.dev/etcd-care",
-      "slipway.dev/initialized", "slipway.dev/patch-rules", "slipway.dev/patch-annotations",
-      "slipway.dev/certificates-renewed", "slipway.dev/delivered", "slipway.dev/failover-agent",
-      "slipway.dev/host-care", "slipway.dev/in-place-update", "slipway.dev/local-volumes",
-      "storage.slipway.dev/volumes", "slipway.dev/part-repair", "slipway.dev/rebooted",
-      "slipway.dev/repair-attempt", "slipway.dev/staged-programs", "slipway.dev/update-ended",
-      "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities", "slipway.dev/topology-replicas",
-      "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged", "slipway.dev/rollout-after",
-      "slipway.dev/replicas-without-owner", "slipway.dev/next-machine", "slipway.dev/management-id",
-      "slipway.dev/addon-images", "slipway.dev/bootstrap-secret", "slipway.dev/failure-domain",
-      "slipway.dev/kubernetes-version", "slipway.dev/outdated", "slipway.dev/updated-to-image",
-      "slipway.dev/changed-at", "slipway.dev/replaces", "slipway.dev/spec-hash", "slipway.dev/template-revision",
-      "slipway.dev/bootstrap-token", "slipway.dev/ignored-fields", "slipway.dev/release-inputs",
-      "slipway.dev/kept-for-data", "storage.slipway.dev/last-task", "storage.slipway.dev/cordon",
-      "storage.slipway.dev/copy-of", "storage.slipway.dev/switched", "storage.slipway.dev/progress",
-      "slipway.dev/expires", "slipway.dev/built-in", "slipway.dev/certificates-expire",
-      "slipway.dev/kinds", "slipway.dev/unfinished", "slipway.dev/loopback-port",
-      "slipway.dev/overrides", "slipway.dev/provider-state", "slipway.dev/settings",
-      "slipway.dev/nodes-version", "slipway.dev/program", "slipway.dev/cordoned-for-update",
-      "slipway.dev/scale-down-held", "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
+      "slipway.dev/etcd-restore", "etcd.slipway.dev/snapshots", "slipway.dev/fixed-fields",
+      "slipway.dev/images", "slipway.dev/moves", "slipway.dev/provided-addresses",
+      "slipway.dev/variables", "maintenance.slipway.dev/patched-to", "slipway.dev/kinds-in-use",
+      "slipway.dev/revisions", "slipway.dev/open-wave", "slipway.dev/resets", "slipway.dev/not-applied",
+      "slipway.dev/resolved-chart", "slipway.dev/helm-release", "slipway.dev/in-wave",
+      "slipway.dev/values-template", "slipway.dev/last-cluster", "slipway.dev/hold-join",
+      "slipway.dev/etcd-care", "slipway.dev/initialized", "slipway.dev/patch-rules",
+      "slipway.dev/patch-annotations", "slipway.dev/certificates-renewed", "slipway.dev/delivered",
+      "slipway.dev/failover-agent", "slipway.dev/host-care", "slipway.dev/in-place-update",
+      "slipway.dev/local-volumes", "storage.slipway.dev/volumes", "slipway.dev/part-repair",
+      "slipway.dev/rebooted", "slipway.dev/repair-attempt", "slipway.dev/staged-programs",
+      "slipway.dev/update-ended", "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities",
+      "slipway.dev/topology-replicas", "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged",
+      "slipway.dev/rollout-after", "slipway.dev/replicas-without-owner", "slipway.dev/next-machine",
+      "slipway.dev/management-id", "slipway.dev/addon-images", "slipway.dev/bootstrap-secret",
+      "slipway.dev/failure-domain", "slipway.dev/kubernetes-version", "slipway.dev/outdated",
+      "slipway.dev/updated-to-image", "slipway.dev/changed-at", "slipway.dev/replaces",
+      "slipway.dev/spec-hash", "slipway.dev/template-revision", "slipway.dev/bootstrap-token",
+      "slipway.dev/ignored-fields", "slipway.dev/release-inputs", "slipway.dev/kept-for-data",
+      "storage.slipway.dev/last-task", "storage.slipway.dev/cordon", "storage.slipway.dev/copy-of",
+      "storage.slipway.dev/switched", "storage.slipway.dev/progress", "slipway.dev/expires",
+      "slipway.dev/built-in", "slipway.dev/certificates-expire", "slipway.dev/kinds",
+      "slipway.dev/unfinished", "slipway.dev/loopback-port", "slipway.dev/overrides",
+      "slipway.dev/provider-state", "slipway.dev/settings", "slipway.dev/nodes-version",
+      "slipway.dev/program", "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held",
+      "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
     name: unknown
 ---
 apiVersion: admissionregistration.k8s.io/v1
