@@ -66,6 +66,9 @@ func (p *writePacer) recordStep(object client.Object, now time.Time) {
 
 // quietAt returns when an object's cluster stops advancing, unless another step follows.
 func (p *writePacer) quietAt(object client.Object) time.Time {
+	if p.starts.hasPrecedence(clusterKeyOf(object)) {
+		return time.Time{}
+	}
 	p.steps.mu.Lock()
 	defer p.steps.mu.Unlock()
 	return p.steps.times[clusterKeyOf(object)].Add(p.progressDebounce())

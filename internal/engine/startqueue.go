@@ -246,6 +246,17 @@ func (q *StartQueue) yields(cluster Key) bool {
 	return false
 }
 
+// hasPrecedence reports whether a running cluster has changed during a burst, and the time that is kept for it has not ended.
+func (q *StartQueue) hasPrecedence(cluster Key) bool {
+	if q == nil {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	active := q.activeFor(cluster, yieldFor)
+	return active != nil && active.runs && len(q.order) > 0
+}
+
 // isStarting reports whether a cluster waits, or has been admitted and not changed since.
 func (q *StartQueue) isStarting(cluster Key) bool {
 	if q == nil {

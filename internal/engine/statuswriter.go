@@ -57,6 +57,9 @@ func (w *statusWriter) isDue(status *unstructured.Unstructured, urgency urgency,
 	} else if w.pending != nil && w.pending.held {
 		w.pending = nil // the time of the hold does not count as debounce time
 	}
+	if pacer.starts.hasPrecedence(w.cluster) { // its user must not wait for the delays that new clusters cause
+		debounce = pacer.debounceMin
+	}
 	w.pending = w.pending.next(hash, now, debounce)
 	w.pending.object = status
 	if urgency == inSlot {
