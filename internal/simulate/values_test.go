@@ -191,3 +191,28 @@ func TestAClusterThatDiffersAlreadyCanBeCorrected(t *testing.T) {
 	r.expect(r.cluster("a").Annotations[fixed.Annotation], "10.244.0.0/16")
 	r.expect(r.cluster("a").Spec.ClusterNetwork, "10.96.0.0/16.*10.244.0.0/16")
 }
+
+func TestARefusedGroupTakesNoWorkersAway(t *testing.T) {
+	r := newRepository(t, withVariables(builtin.Memory))
+	machines := r.machineNames()
+	r.commit(withVariables(builtin.Memory, `kubeletFlags: {maxPods: "200"}`).edited("name: a, replicas: 1", "name: a, replicas: 0}, {class: worker, name: b"))
+	r.expect(r.condition(clusterv1.TopologyReconciledCondition), "Status:False.*maxPods")
+	r.expect(r.machineNames(), machines...)
+}
+
+func TestALoadBalancerMayBeInTheClusterAlone(t *testing.T) {
+	first := withVariables(builtin.HostsV1, "endpointType: LoadBalancer").withSpec("controlPlaneEndpoint: {host: lb.example.com, port: 6443}")
+	r := newRepositoryWithHosts(t, first)
+	r.expect(r.condition(clusterv1.TopologyReconciledCondition), "Status:True")
+}
+
+func TestTheFirstEndpointCanReturn(t *testing.T) {
+	at := func(host string) files {
+		return withVariables(builtin.Containers, "certNames: [api.example.com]").withSpec("controlPlaneEndpoint: {port: 6443, host: " + host + "}")
+	}
+	r := newRepository(t, at("lb.example.com"))
+	for _, step := range [][2]string{{"localhost", "lb.example.com"}, {"api.example.com", "api.example.com"}, {"lb.example.com", "lb.example.com"}} {
+		r.commit(at(step[0]))
+		r.expect(fixed.Endpoint(r.cluster("a")).Host, "^"+step[1]+"$")
+	}
+}

@@ -19,6 +19,8 @@ import (
 type Uploaded struct {
 	// Networking is nil in simulated clusters.
 	Networking *struct{ PodSubnet, ServiceSubnet, DNSDomain string }
+	// ControlPlaneEndpoint may have a port.
+	ControlPlaneEndpoint string
 }
 
 // observeUploaded returns nil if the Cluster needs no new record, or if the read fails. The next reconcile repeats it.

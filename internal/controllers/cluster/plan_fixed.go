@@ -41,8 +41,8 @@ func nextRecord(s state) (record fixed.Record, known bool) {
 			return record, false
 		}
 	}
-	if given := s.Cluster.Spec.ControlPlaneEndpoint; given.IsValid() && given != record.Endpoint && isServed(s, given) {
-		record.Endpoint = given
+	if given := s.Cluster.Spec.ControlPlaneEndpoint; given.IsValid() && given != record.Endpoint && isServed(s, record, given) {
+		record.First, record.Endpoint = cmp.Or(record.First, record.Endpoint), given
 	}
 	label, provider := s.Cluster.Labels[fixed.NetworkLabel], effective.Of(s.Cluster).NetworkProvider.Value
 	switch isDefault := label == fixed.DefaultNetwork; {
@@ -59,7 +59,7 @@ func firstRecord(s state) (record fixed.Record, agrees bool) {
 	if s.Uploaded == nil {
 		return record, false
 	}
-	network, running := s.Cluster.Spec.ClusterNetwork, s.Uploaded.Networking
+	network, endpoint, running := s.Cluster.Spec.ClusterNetwork, s.Cluster.Spec.ControlPlaneEndpoint, s.Uploaded.Networking
 	if agrees = running == nil; !agrees {
 		// kubectl replace drops the default ranges together with the record.
 		if builtin.ClassOf(s.Cluster) != "" {
@@ -74,18 +74,22 @@ func firstRecord(s state) (record fixed.Record, agrees bool) {
 			fixed.Text(network.Services, fixed.DefaultServices) == cmp.Or(running.ServiceSubnet, fixed.DefaultServices) &&
 			cmp.Or(network.ServiceDomain, fixed.DefaultDomain) == cmp.Or(running.DNSDomain, fixed.DefaultDomain)
 	}
+	if uploaded := s.Uploaded.ControlPlaneEndpoint; uploaded != "" && !strings.Contains(strings.ToLower(uploaded), strings.ToLower(endpoint.Host)) {
+		agrees = false
+	}
 	if builtin.IsCurrent(s.Cluster) {
 		network.APIServerPort = cmp.Or(network.APIServerPort, builtin.Network(s.Cluster).APIServerPort)
 	}
-	return fixed.Record{UID: lifecycle.FirstUID(s.Cluster), Network: network, Endpoint: s.Cluster.Spec.ControlPlaneEndpoint}, agrees
+	return fixed.Record{UID: lifecycle.FirstUID(s.Cluster), Network: network, Endpoint: endpoint}, agrees
 }
 
-// isServed reports whether the provider has an endpoint, or the certificate of the API servers its host.
-func isServed(s state, endpoint clusterv1.APIEndpoint) bool {
-	if sameEndpoint(endpoint, s.endpoint.provided) {
+// isServed reports whether the cluster began with an endpoint, the provider has it, or the certificate of the API servers has its host.
+func isServed(s state, record fixed.Record, endpoint clusterv1.APIEndpoint) bool {
+	if sameEndpoint(endpoint, s.endpoint.provided) || sameEndpoint(endpoint, record.First) {
 		return true
 	}
-	if s.controlPlane == nil {
+	// Each certificate of ours has the names of loopback, at which no other node finds the API.
+	if s.controlPlane == nil || endpoint.Host == "localhost" || endpoint.Host == "127.0.0.1" {
 		return false
 	}
 	// A name that has just been added is in no certificate yet.

@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
-	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // checkValues returns the reason why the wanted objects must not be applied, and the problems that stop nothing. With a class of the first version,
@@ -38,12 +37,13 @@ func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings
 		situation.HasOwnFiles = true
 	}
 	var refused []string
-	for _, problem := range builtin.Problems(c.Cluster, situation) {
+	problems := builtin.Problems(c.Cluster, situation)
+	for _, problem := range problems {
 		var stops bool
 		if isCurrent := builtin.IsCurrent(c.Cluster); problem.Starts {
 			stops = isCurrent && c.changesMachines(wanted)
 		} else {
-			stops = isCurrent || c.changesMachines(wanted) || !versions.Same(c.ControlPlane.DesiredVersion(), c.Cluster.Spec.Topology.Version)
+			stops = isCurrent || c.changesMachines(wanted) || c.problemsAtRunningVersion(situation) < len(problems)
 		}
 		if stops {
 			refused = append(refused, problem.Text)
@@ -53,6 +53,13 @@ func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings
 	}
 	const most = 10
 	return plan.JoinFirst(refused, most, "; "), warnings
+}
+
+// problemsAtRunningVersion finds an upgrade that adds some, as when a flag is removed.
+func (c *changes) problemsAtRunningVersion(situation builtin.Situation) int {
+	running := *c.Cluster
+	running.Spec.Topology.Version = c.ControlPlane.DesiredVersion()
+	return len(builtin.Problems(&running, situation))
 }
 
 func hasOwnFiles(controlPlane *unstructured.Unstructured) bool {
@@ -89,6 +96,9 @@ func (c *changes) changedInfrastructure(wanted *unstructured.Unstructured) strin
 		return ""
 	}
 	before, after := has.Spec.ControlPlaneEndpoint, wants.Spec.ControlPlaneEndpoint
+	if wants.Spec.EndpointType == hostsv1.EndpointLoadBalancer { // its address may be in the Cluster alone
+		after.Host = cmp.Or(after.Host, c.Cluster.Spec.ControlPlaneEndpoint.Host)
+	}
 	var advice string
 	switch {
 	case has.Spec.EndpointType == hostsv1.EndpointHost && wants.Spec.EndpointType != hostsv1.EndpointHost:
@@ -99,7 +109,7 @@ func (c *changes) changedInfrastructure(wanted *unstructured.Unstructured) strin
 		advice = "set the variable endpointType to " + string(has.Spec.EndpointType)
 	case before.Port != after.Port:
 		advice = fmt.Sprint("set the variable endpointPort to ", before.Port)
-	case has.Spec.Site != "" && has.Spec.Site != wants.Spec.Site:
+	case has.Spec.Site != "" && has.Spec.Site != wants.Spec.Site && (wants.Spec.Site != "" || builtin.IsCurrent(c.Cluster)):
 		return "the site of a cluster cannot change, because its Hosts are there: set the variable site to " + has.Spec.Site + ", or create another cluster"
 	default:
 		return ""
@@ -109,12 +119,17 @@ func (c *changes) changedInfrastructure(wanted *unstructured.Unstructured) strin
 
 // scaleOnly passes on nothing but the numbers of machines. Repairs need no change here, because they use the existing templates.
 func (c *changes) scaleOnly(wanted topology.Objects, refusal string) plan.Decision {
-	if c.ControlPlane != nil {
+	// Further control planes may need the refused endpoint, and a smaller group the refused new one.
+	if c.ControlPlane != nil && c.changedInfrastructure(wanted.Infrastructure) == "" {
 		c.applyReplicas(c.ControlPlane.Unstructured, wanted.ControlPlane)
 	}
+	addsGroup := slices.ContainsFunc(wanted.Workers, func(workers topology.Workers) bool {
+		_, exists := c.groups[workers.Group]
+		return !exists
+	})
 	for _, workers := range wanted.Workers {
-		if existing, exists := c.groups[workers.Group]; exists {
-			c.scaleWaiting(existing, workers.Object)
+		if !addsGroup {
+			c.scaleWaiting(c.groups[workers.Group], workers.Object)
 		}
 	}
 	if len(c.actions) > 0 {

@@ -38,6 +38,8 @@ type Record struct {
 	UID      types.UID                `json:"uid"`
 	Network  clusterv1.ClusterNetwork `json:"network,omitzero"`
 	Endpoint clusterv1.APIEndpoint    `json:"endpoint"`
+	// First is set when Endpoint has changed. The certificates have it without a further name.
+	First clusterv1.APIEndpoint `json:"firstEndpoint,omitzero"`
 	// Label is the value of NetworkLabel; nil if the class of the Cluster leaves it to the user.
 	Label *string `json:"cni,omitempty"`
 }

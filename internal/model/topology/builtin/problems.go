@@ -46,7 +46,7 @@ func Problems(cluster *clusterv1.Cluster, situation Situation) []Problem {
 	}
 	general := valuesOf(topology.Variables)
 	c := &checker{Situation: situation, class: Latest(name), isCurrent: IsCurrent(cluster), version: topology.Version, values: general}
-	c.checkEndpoint(ptr.Deref(topology.ControlPlane.Replicas, 1))
+	c.checkEndpoint(ptr.Deref(topology.ControlPlane.Replicas, 1), cluster.Spec.ControlPlaneEndpoint.Host)
 	c.enter("the control plane", general, topology.ControlPlane.Variables.Overrides, "endpoint", "endpointPort", "endpointType", "site", "nodeTaints")
 	c.checkControlPlane()
 	c.checkNodes()
@@ -136,7 +136,7 @@ func (c *checker) scalar(variable, name string, value any, fractions bool) (text
 
 var sitePattern = regexp.MustCompile(`^[-a-z0-9]{0,63}$`)
 
-func (c *checker) checkEndpoint(replicas int32) {
+func (c *checker) checkEndpoint(replicas int32, inCluster string) {
 	if c.class != Hosts {
 		return
 	}
@@ -147,9 +147,9 @@ func (c *checker) checkEndpoint(replicas int32) {
 	address, _ := netip.ParseAddr(endpoint)
 	port, listens := listeningPort(c.values)
 	switch {
-	case endpoint == "" && !listens:
+	case endpoint == "" && !listens && inCluster == "":
 		c.fail("endpoint", "set it to the name or address of your load balancer")
-	case endpoint == "" && replicas > 1 && c.IsNew:
+	case endpoint == "" && replicas > 1 && c.IsNew && listens:
 		c.fail("endpoint", "%d control planes need one: set it to a free IPv4 address in the network of the Hosts", replicas)
 	case endpoint == "":
 	case !rules.IsSAN(endpoint) || strings.HasPrefix(endpoint, "*"):
