@@ -2146,13 +2146,13 @@ spec:
       && object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") ==
       "" : !has(oldObject.spec.topology) || oldObject.spec.topology != object.spec.topology
       && ( oldObject.spec.topology.classRef.name != params.metadata.name || !params.metadata.?annotations.orValue({}).exists(a,
-      a in ["slipway.dev/max-changing-clusters", "slipway.dev/change-first"]) || params.metadata.annotations[?"slipway.dev/revisions"].orValue("")
-      == object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") &&
-      params.?status.?conditions.orValue([]).exists(c, c.type == "RollingOut" && c.status
-      == "False" && c.observedGeneration == params.metadata.generation))) && !has(object.metadata.deletionTimestamp)
-      && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
-      && (params.metadata.?annotations[?"slipway.dev/strict"].orValue("") == "true"
-      || object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
+      a in ["slipway.dev/max-changing-clusters", "slipway.dev/change-first", "slipway.dev/min-healthy-seconds"])
+      || params.metadata.annotations[?"slipway.dev/revisions"].orValue("") == object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("")
+      && params.?status.?conditions.orValue([]).exists(c, c.type == "RollingOut" &&
+      c.status == "False" && c.observedGeneration == params.metadata.generation)))
+      && !has(object.metadata.deletionTimestamp) && !dyn(object.spec).?paused.orValue(false)
+      && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue() && (params.metadata.?annotations[?"slipway.dev/strict"].orValue("")
+      == "true" || object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
       ") || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
     name: changed
   matchConstraints:
@@ -2317,13 +2317,13 @@ spec:
       && object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") ==
       "" : !has(oldObject.spec.topology) || oldObject.spec.topology != object.spec.topology
       && ( oldObject.spec.topology.classRef.name != params.metadata.name || !params.metadata.?annotations.orValue({}).exists(a,
-      a in ["slipway.dev/max-changing-clusters", "slipway.dev/change-first"]) || params.metadata.annotations[?"slipway.dev/revisions"].orValue("")
-      == object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") &&
-      params.?status.?conditions.orValue([]).exists(c, c.type == "RollingOut" && c.status
-      == "False" && c.observedGeneration == params.metadata.generation))) && !has(object.metadata.deletionTimestamp)
-      && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
-      && !(params.metadata.?annotations[?"slipway.dev/strict"].orValue("") == "true"
-      || object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
+      a in ["slipway.dev/max-changing-clusters", "slipway.dev/change-first", "slipway.dev/min-healthy-seconds"])
+      || params.metadata.annotations[?"slipway.dev/revisions"].orValue("") == object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("")
+      && params.?status.?conditions.orValue([]).exists(c, c.type == "RollingOut" &&
+      c.status == "False" && c.observedGeneration == params.metadata.generation)))
+      && !has(object.metadata.deletionTimestamp) && !dyn(object.spec).?paused.orValue(false)
+      && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue() && !(params.metadata.?annotations[?"slipway.dev/strict"].orValue("")
+      == "true" || object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
       ") || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
     name: changed
   matchConstraints:

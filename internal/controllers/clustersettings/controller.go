@@ -89,7 +89,7 @@ func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
 				return []engine.Key{client.ObjectKeyFromObject(cluster)}
 			}),
 			engine.Watches(&controlplanev1.KubeadmControlPlane{}, clusterOf).WhenChanged(controlPlaneFields),
-			engine.Watches(&clusterv1.MachineDeployment{}, clusterOf).WhenChanged(ownerFields),
+			engine.Watches(&clusterv1.MachineDeployment{}, clusterOf).WhenChanged(deploymentFields),
 			engine.Watches(&hostsv1.HostCluster{}, clusterOf).WhenChanged(ownerFields).Optional(),
 			engine.Watches(&hostsv1.Host{}, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }).Optional(),
 			engine.Watches(&clusterv1.ClusterClass{}, usersOf).WhenChanged(uidOf),
@@ -125,7 +125,12 @@ func ownerFields(owner client.Object) string {
 }
 
 func controlPlaneFields(object client.Object) string {
-	return ownerFields(object) + defaultsAnswer(object.(*controlplanev1.KubeadmControlPlane).Status.Conditions)
+	list := object.(*controlplanev1.KubeadmControlPlane).Status.Conditions
+	return fmt.Sprint(ownerFields(object), defaultsAnswer(list), settings.Owner{Conditions: list}.AwaitsSettings())
+}
+
+func deploymentFields(object client.Object) string {
+	return fmt.Sprint(ownerFields(object), settings.Owner{Conditions: object.(*clusterv1.MachineDeployment).Status.Conditions}.AwaitsSettings())
 }
 
 func hostFields(object client.Object) string {

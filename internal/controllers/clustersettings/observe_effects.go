@@ -37,12 +37,13 @@ type effects struct {
 	forecast bool
 	// secret is that of the registries of the reconciled settings; it has no name without one.
 	secret corev1.Secret
-	hosts  []hostsv1.Host
+	// hosts are by the Cluster that has claimed them.
+	hosts map[string][]hostsv1.Host
 }
 
 // observeEffects reads the objects that all Clusters share. In a forecast, no controller reports on add-ons, registries and firewalls.
 func observeEffects(ctx context.Context, reader engine.Reader, object *configv1.ClusterSettings, forecast bool) (e effects, err error) {
-	e = effects{reader: reader, forecast: forecast}
+	e = effects{reader: reader, forecast: forecast, hosts: map[string][]hostsv1.Host{}}
 	if name := ptr.Deref(object.Spec.Registries.SecretName, ""); name != "" && !forecast {
 		// The option avoids the engine's cache, as the delivery does. That also reports a missing Secret.
 		err = client.IgnoreNotFound(reader.APIReader().Get(ctx, engine.Key{Namespace: object.Namespace, Name: name}, &e.secret, &client.GetOptions{}))
@@ -50,7 +51,11 @@ func observeEffects(ctx context.Context, reader engine.Reader, object *configv1.
 	}
 	if list := (&hostsv1.HostList{}); err == nil && !forecast && engine.IsWatched(reader, hostKind) {
 		err = reader.List(ctx, list, client.InNamespace(object.Namespace), client.UnsafeDisableDeepCopy)
-		e.hosts = list.Items
+		for _, host := range list.Items {
+			if claim := host.Spec.Claim; claim != nil {
+				e.hosts[claim.Cluster] = append(e.hosts[claim.Cluster], host)
+			}
+		}
 	}
 	return e, err
 }
@@ -60,7 +65,7 @@ func (e effects) trouble(ctx context.Context, cluster *clusterv1.Cluster, owners
 	if found := cmp.Or(unhealthy(cluster, e.forecast), notPassedOn(cluster, owners)); found != "" || e.forecast {
 		return found, nil
 	}
-	for _, host := range hosts.Serving(e.hosts, cluster.Name) {
+	for _, host := range hosts.Serving(e.hosts[cluster.Name], cluster.Name) {
 		if host.Status.InternalPortsClosed != hosts.ClosesPorts(cluster) {
 			return "Host " + host.Name + " has not got its firewall rules", nil
 		}
@@ -120,7 +125,7 @@ func observeOwners(ctx context.Context, reader engine.Reader, cluster *clusterv1
 	err = reader.List(ctx, deployments, client.InNamespace(cluster.Namespace), indexes.ForCluster(cluster.Name), client.UnsafeDisableDeepCopy)
 	for i := range deployments.Items {
 		if deployment := &deployments.Items[i]; deployment.Spec.ClusterName == cluster.Name {
-			owners = append(owners, settings.Owner{Object: deployment, Kind: deploymentKind.Kind})
+			owners = append(owners, settings.Owner{Object: deployment, Kind: deploymentKind.Kind, Conditions: deployment.Status.Conditions})
 		}
 	}
 	slices.SortFunc(owners, func(a, b settings.Owner) int { return cmp.Compare(a.GetName(), b.GetName()) })

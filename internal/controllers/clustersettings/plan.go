@@ -12,7 +12,6 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
@@ -41,6 +40,8 @@ type progress struct {
 	refused, paused []string
 	// removalStarts is zero unless a removal waits for the rest of its commit.
 	removalStarts time.Time
+	// removing has no type without a removal.
+	removing metav1.Condition
 }
 
 func newProgress(s Snapshot) (p progress) {
@@ -50,6 +51,7 @@ func newProgress(s Snapshot) (p progress) {
 	}
 	limits.Most = maxWave
 	st := newState(s)
+	p.removing = removingCondition(s, st.members)
 	rollout := waves.Rollout[member]{Kind: settings.Kind, Owner: s.Settings, Changes: st.changes(), Limits: limits, Now: s.Now}
 	for _, m := range st.members {
 		next := waves.Member[member]{
@@ -63,7 +65,7 @@ func newProgress(s Snapshot) (p progress) {
 			}
 		}
 		next.Stage = p.stageOf(s, m, next)
-		if starts := removalStarts(s, m); !starts.IsZero() {
+		if starts := removalStarts(s, m, p.removing.LastTransitionTime.Time); !starts.IsZero() {
 			next.Delayed, next.Begun, p.removalStarts = true, false, plan.Earliest(p.removalStarts, starts)
 		}
 		rollout.Members = append(rollout.Members, next)
@@ -100,14 +102,10 @@ func (p *progress) stageOf(s Snapshot, m member, as waves.Member[member]) waves.
 	return waves.Done
 }
 
-// removalStarts is zero if a member's write may be made now. The status has the time at which a deletion or a new label was first seen.
-func removalStarts(s Snapshot, m member) time.Time {
-	if !m.removes {
+// removalStarts is zero if a member's write may be made now.
+func removalStarts(s Snapshot, m member, seen time.Time) time.Time {
+	if len(m.removes) == 0 {
 		return time.Time{}
-	}
-	seen := s.Now
-	if applied := conditions.Find(s.Settings.Status.Conditions, configv1.SettingsAppliedCondition); applied != nil && applied.Status == metav1.ConditionFalse {
-		seen = applied.LastTransitionTime.Time
 	}
 	starts := slices.MaxFunc([]time.Time{
 		seen.Add(settings.RemovalTime), settings.EditedUntil(s.Settings, s.Now, settings.RemovalTime), settings.EditedUntil(m, s.Now, settings.RemovalTime),

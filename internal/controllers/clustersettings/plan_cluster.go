@@ -66,6 +66,8 @@ func PlanCluster(s ClusterSnapshot) plan.Plan[ClusterStatus] {
 		decided = plan.Wait("WaitingForInfrastructure", refusal.Error())
 	case refusal != nil:
 		decided = plan.Block(configv1.SettingsRefusedReason, refusal.Error()).RecheckAt(s.Now.Add(addressesRecheck))
+	case slices.ContainsFunc(s.Owners, settings.Owner.AwaitsSettings):
+		decided = decided.RecheckAt(s.Now.Add(settings.CommitTime)) // the status of the settings causes no event
 	case s.Wanted[effective.Behavior].Text == effective.LikeClusterAPI:
 		decided = decided.RecheckAt(s.Now.Add(time.Minute)) // a new extension causes no event
 	}
@@ -90,6 +92,9 @@ func (s ClusterSnapshot) writeRecord() []plan.Action {
 	next := settings.Share(nil, settings.Recorded(s.Cluster), s.Wanted)
 	if settings.HasVoidDefaults(s.All, s.Cluster, s.Owners) {
 		delete(next, effective.SafeDefaults)
+	}
+	if settings.NeedsStrategyNow(s.All, s.Wanted, s.Owners) {
+		next[effective.Strategy] = s.Wanted[effective.Strategy]
 	}
 	return next.Write(clusterKind, s.Cluster)
 }

@@ -189,6 +189,44 @@ func TestAProtectedClusterKeepsDeletedSettings(t *testing.T) {
 	}
 }
 
+func TestAProtectedClusterKeepsADeletedException(t *testing.T) {
+	f := newFleet(t, "addons: [], rollout: {maxChangingClusters: 3}", "clusterName: a, priority: 1, resetOnRemoval: true, addons: [storage]")
+	f.expectOf(1, "a:")
+	f.expect("bc:")
+	f.clusters[0].Annotations[clusterv1.DeletionProtectionAnnotation] = "true"
+	f.all = f.all[:1]
+	f.expect(":.*True.*overridden by ClusterSettings/s1")
+	if got := fmt.Sprint(settings.Remarks(f.all, f.clusters[0], nil)); !strings.Contains(got, "addons=storage is kept") {
+		t.Error(got)
+	}
+}
+
+func TestARemovalWaitsAlsoDuringOtherTrouble(t *testing.T) {
+	f := newFleet(t, "addons: [], rollout: {maxChangingClusters: 3}", "clusterName: a, priority: 1, addons: [storage]")
+	f.clusters[2].Spec.Paused = new(true)
+	f.expectOf(1, "a:")
+	f.expect("b:")
+	f.expect(":")
+	f.expect(":.*False.*paused")
+	f.now, f.all = f.now.Add(time.Hour), f.all[:1]
+	f.expect(":.*RemovalStartsSoon")
+	f.now = f.now.Add(settings.RemovalTime)
+	f.expect("a:")
+}
+
+func TestOnlyAStrategyThatArrivesHoldsARollout(t *testing.T) {
+	for want, specs := range map[string][]string{
+		"InPlaceOnly of ClusterSettings/s0 arrives": {"updateStrategy: InPlaceOnly"},
+		"are refused: .*differ in addons":           {"updateStrategy: InPlaceOnly, addons: []", "addons: [storage]"},
+		"^$":                                        {"updateStrategy: InPlaceOnly", "updateStrategy: Replace"},
+	} {
+		f := newFleet(t, specs...)
+		if got := settings.AwaitedStrategy(f.all, f.clusters[0], &metav1.ObjectMeta{}); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%q: got %q", specs, got)
+		}
+	}
+}
+
 func TestRefusalsChangeNothing(t *testing.T) {
 	newFleet(t, "addons: []", "clusterName: b, addons: [storage]").expect(":.*Cluster b: ClusterSettings/s0 and ClusterSettings/s1 differ in addons")
 	newFleet(t, "network: {provider: Default}").expect(":.*cannot change the Pod network")
@@ -247,11 +285,11 @@ func TestAWaveWaitsForTheFirewalls(t *testing.T) {
 	cluster.Status.Conditions = []metav1.Condition{{Type: clusterv1.AvailableCondition, Status: metav1.ConditionTrue}}
 	host := hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Name: "h"}}
 	host.Spec.Claim = &hostsv1.HostClaim{Cluster: cluster.Name, Phase: hostsv1.ClaimActive}
-	seen := effects{hosts: []hostsv1.Host{host}, secret: corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "other"}}}
+	seen := effects{hosts: map[string][]hostsv1.Host{cluster.Name: {host}}, secret: corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "other"}}}
 	for _, want := range []string{"Host h has not got its firewall rules", ""} {
 		if got, err := seen.trouble(t.Context(), cluster, nil); got != want {
 			t.Errorf("got %q, %v", got, err)
 		}
-		seen.hosts[0].Status.InternalPortsClosed = true
+		seen.hosts[cluster.Name][0].Status.InternalPortsClosed = true
 	}
 }

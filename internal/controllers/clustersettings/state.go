@@ -47,8 +47,8 @@ type member struct {
 	write []plan.Action
 	// lacks are the parts of the write that change a value in effect. gets are the object's own parts that are in effect after it.
 	lacks, gets sets.Set[string]
-	// removes is true if the write takes a value from an object that no longer gives it.
-	removes bool
+	// removes are the fields whose values the write takes from an object that no longer gives them.
+	removes []string
 	remarks []settings.Remark
 }
 
@@ -58,7 +58,9 @@ func newMember(s Snapshot, cluster Cluster, own settings.Values) member {
 	m := member{Cluster: cluster, write: next.Write(clusterKind, cluster), lacks: sets.New[string](), gets: sets.New[string]()}
 	for _, field := range settings.Changes(cluster.Cluster, next) {
 		m.lacks.Insert(part(field, next[field]))
-		m.removes = m.removes || recorded[field].Object() != "" && !stillGives(s.All, cluster.Cluster, recorded[field].Object(), field)
+		if name := recorded[field].Object(); name != "" && !stillGives(s.All, cluster.Cluster, name, field) {
+			m.removes = append(m.removes, field)
+		}
 	}
 	final := settings.InEffect(cluster.Cluster, cluster.Wanted)
 	for field, value := range own {

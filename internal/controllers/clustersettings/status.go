@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -32,11 +34,34 @@ func status(s Snapshot, p progress, outcome plan.Outcome) configv1.ClusterSettin
 			selected++
 		}
 	}
-	return configv1.ClusterSettingsStatus{
-		Conditions:         conditions.Update(s.Settings.Status.Conditions, s.Settings.Generation, s.Now, applied),
-		ObservedGeneration: s.Settings.Generation, Clusters: &selected,
+	list := conditions.Update(s.Settings.Status.Conditions, s.Settings.Generation, s.Now, applied)
+	if p.removing.Type != "" {
+		list = append(list, p.removing)
 	}
+	return configv1.ClusterSettingsStatus{Conditions: list, ObservedGeneration: s.Settings.Generation, Clusters: &selected}
 }
+
+// RemovingCondition of ClusterSettings is present while removed values return to their defaults. Its message lists their fields.
+const RemovingCondition = "RemovingValues"
+
+// removingCondition has the time at which the last field was added, because a deleted object leaves no time behind.
+func removingCondition(s Snapshot, members []member) metav1.Condition {
+	fields := sets.New[string]()
+	for _, m := range members {
+		fields.Insert(m.removes...)
+	}
+	if len(fields) == 0 {
+		return metav1.Condition{}
+	}
+	observed := s.Settings.Status.Conditions
+	if last := conditions.Find(observed, RemovingCondition); last != nil && !sets.New(strings.Split(last.Message, ", ")...).IsSuperset(fields) {
+		observed = nil
+	}
+	next := conditions.True(RemovingCondition, removedReason, strings.Join(sets.List(fields), ", "))
+	return conditions.Update(observed, s.Settings.Generation, s.Now, next)[0]
+}
+
+const removedReason = "SettingsRemoved"
 
 func (p progress) remarks(matches func(settings.Remark) bool) (texts []string) {
 	for _, m := range p.members {
@@ -53,7 +78,7 @@ func (p progress) remarks(matches func(settings.Remark) bool) (texts []string) {
 func (p progress) warning() plan.Warning {
 	var lost []string
 	for _, m := range p.members {
-		if m.removes && m.Refusal == nil {
+		if len(m.removes) > 0 && m.Refusal == nil {
 			unread := func() ([]corev1.Service, error) { return nil, errors.ErrUnsupported }
 			lost = append(lost, losses.Sentences(losses.OfSettings(m, m.Wanted.On(m.Cluster.Cluster), unread))...)
 		}
@@ -61,5 +86,5 @@ func (p progress) warning() plan.Warning {
 	if len(lost) == 0 {
 		return p.Warning
 	}
-	return plan.Warning{Reason: "SettingsRemoved", Message: plan.JoinFirst(lost, 3, " ") + " To prevent that, apply the earlier settings."}
+	return plan.Warning{Reason: removedReason, Message: plan.JoinFirst(lost, 3, " ") + " To prevent that, apply the earlier settings."}
 }

@@ -131,6 +131,21 @@ func TestFitsVersion(t *testing.T) {
 	}
 }
 
+func TestAWaveMustStayHealthy(t *testing.T) {
+	s := snapshotOf(23, "a done canary, b")
+	s.Policy.Spec.PatchVersions.Versions, s.Policy.Spec.PatchVersions.MinHealthySeconds = []string{"v1.37.3"}, 600
+	s.Policy.Annotations = map[string]string{waves.RecordAnnotation: "a@v1.37.3"}
+	s.Policy.Annotations = Plan(s).Actions[0].(plan.Apply).Object.GetAnnotations()
+	p := Plan(s)
+	if p.Outcome.Reason != waves.ProvingReason || len(p.Actions) > 0 || p.Recheck.Sub(s.Now) != 10*time.Minute {
+		t.Fatalf("got %s %v until %s", p.Outcome, p.Actions, p.Recheck)
+	}
+	s.Now = p.Recheck
+	if p := Plan(s); p.Outcome.Reason != upgradingReason {
+		t.Errorf("afterwards: %s", p.Outcome)
+	}
+}
+
 func TestFailureOutlastsItsCluster(t *testing.T) {
 	s := snapshotOf(23, "a canary, b")
 	s.Policy.Spec.PatchVersions.Versions = []string{s.Clusters[0].Target}

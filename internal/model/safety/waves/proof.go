@@ -48,12 +48,15 @@ func (r Rollout[T]) prove(in map[Stage][]Member[T]) (p proof) {
 			}
 		}
 	}
-	if p.until = since.Add(r.Limits.MinHealthy); !r.Now.Before(p.until) {
+	// A consent that names the time ends only this wait. One that names a Cluster would also pass its later failure.
+	entry, until := sincePrefix+since.UTC().Format(time.RFC3339), since.Add(r.Limits.MinHealthy)
+	if !r.Now.Before(until) || slices.Contains(strings.Split(r.Owner.GetAnnotations()[ContinueAnnotation], ","), entry) {
 		return proof{}
 	}
+	p.until = until
 	p.message = fmt.Sprintf("the next wave begins at %s, if Cluster %s stays healthy; to begin it now: %s",
-		p.until.UTC().Format(time.RFC3339), plan.JoinFirst(names, 3, ", "), r.continueCommand(p.entries))
-	p.entries = slices.Insert(p.entries, 0, sincePrefix+since.UTC().Format(time.RFC3339))
+		p.until.UTC().Format(time.RFC3339), plan.JoinFirst(names, 3, ", "), r.continueCommand([]string{entry}))
+	p.entries = slices.Insert(p.entries, 0, entry)
 	return p
 }
 

@@ -22,7 +22,7 @@ func TestAnOutageBetweenTwoPlansRestartsTheTime(t *testing.T) {
 	step := Rollout[string]{Owner: owner, Changes: []string{"new"}, Limits: LimitsOf(owner, 2), Now: now, Members: []Member[string]{
 		{Name: "a", Change: "new", HealthySince: now.Add(-time.Second)}, {Name: "b", Change: "new", Stage: Waiting},
 	}}.Step()
-	if len(step.Next) > 0 || step.Proven != now.Add(59*time.Second) || !strings.Contains(step.Proving, "continue-without=a@new") {
+	if len(step.Next) > 0 || step.Proven != now.Add(59*time.Second) || !strings.Contains(step.Proving, "continue-without="+since("09:59")) {
 		t.Errorf("got %+v", step)
 	}
 }
@@ -52,6 +52,8 @@ func TestStep(t *testing.T) {
 		{"a failure takes the time back", "dcw", "min-healthy-seconds=60 open-wave=0@new,1@new," + since("09:30"), "", "0@new,1@new"},
 		{"a clock was ahead", "dw", "min-healthy-seconds=60 open-wave=0@new," + since("59:00"), "", "0@new," + since("10:00")},
 		{"a person does not wait", "dww", "min-healthy-seconds=60 open-wave=0@new continue-without=0@new", "1", "1@new"},
+		{"a person skips the time", "dww", "min-healthy-seconds=60 open-wave=0@new," + since("09:30") + " continue-without=" + since("09:30"), "1", "1@new"},
+		{"which passes no failure", "cww", "min-healthy-seconds=60 open-wave=0@new continue-without=" + since("09:30"), "", "0@new"},
 		{"a time with a unit", "ww", "min-healthy-seconds=10m", "", ""},
 		{"the last wave", "dw", "max-changing-clusters=1 open-wave=0@new", "1", ""},
 	} {

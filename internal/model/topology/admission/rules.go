@@ -92,7 +92,8 @@ const followsClass = `has(object.spec.topology) && object.spec.topology.classRef
 	(oldObject == null ? !has(object.spec.controlPlaneRef) && ` + assignedRevision + ` == "" :
 		!has(oldObject.spec.topology) || oldObject.spec.topology != object.spec.topology && (
 			oldObject.spec.topology.classRef.name != params.metadata.name ||
-			!params.metadata.?annotations.orValue({}).exists(a, a in ["` + waves.MaxChangingAnnotation + `", "` + waves.FirstAnnotation + `"]) ||
+			!params.metadata.?annotations.orValue({}).exists(a, a in ["` + waves.MaxChangingAnnotation + `", "` + waves.FirstAnnotation + `",
+				"` + waves.MinHealthyAnnotation + `"]) ||
 			params.metadata.annotations[?"` + topology.RecordedRevisionsAnnotation + `"].orValue("") == ` + assignedRevision + ` &&
 			params.?status.?conditions.orValue([]).exists(c, c.type == "` + clusterv1.RollingOutCondition + `" && c.status == "False" && c.observedGeneration == params.metadata.generation)))`
 

@@ -5,6 +5,7 @@ package settings
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -99,22 +100,35 @@ func Selecting(all []configv1.ClusterSettings, cluster *clusterv1.Cluster) (own 
 
 func priority(object *configv1.ClusterSettings) int32 { return ptr.Deref(object.Spec.Priority, 0) }
 
-// given merges the result of Selecting. After a conflict, the first name gives the value.
-func given(own []*configv1.ClusterSettings) (merged Values, conflict error) {
-	merged, rank := Values{}, map[string]int32{}
+// choice is the merged result of Selecting.
+type choice struct {
+	// values follow the first name after a conflict.
+	values    Values
+	ranks     map[string]int32
+	conflicts map[string]error
+}
+
+func choose(own []*configv1.ClusterSettings) choice {
+	c := choice{Values{}, map[string]int32{}, map[string]error{}}
 	for _, object := range own {
-		values := Of(object)
-		for _, field := range values.Fields() {
-			switch winner, found := merged[field]; {
+		for field, value := range Of(object) {
+			switch winner, found := c.values[field]; {
 			case !found:
-				merged[field], rank[field] = values[field], priority(object)
-			case winner.Text != values[field].Text && rank[field] == priority(object) && conflict == nil:
-				conflict = fmt.Errorf("%s and %s differ in %s; give one of them a higher spec.priority, or remove the field from one",
-					winner.Source, values[field].Source, field)
+				c.values[field], c.ranks[field] = value, priority(object)
+			case winner.Text != value.Text && c.ranks[field] == priority(object) && c.conflicts[field] == nil:
+				c.conflicts[field] = fmt.Errorf("%s and %s differ in %s; give one of them a higher spec.priority, or remove the field from one",
+					winner.Source, value.Source, field)
 			}
 		}
 	}
-	return merged, conflict
+	return c
+}
+
+func (c choice) firstConflict() error {
+	if len(c.conflicts) == 0 {
+		return nil
+	}
+	return c.conflicts[slices.Min(slices.Collect(maps.Keys(c.conflicts)))]
 }
 
 func named(all []configv1.ClusterSettings, name string) *configv1.ClusterSettings {

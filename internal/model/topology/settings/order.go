@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,10 +15,12 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
-	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // A tool applies the objects of a commit one after the other, in an order of its own. These times let the rest arrive.
@@ -64,17 +67,44 @@ func Awaited(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, control
 	return ""
 }
 
-// AwaitedStrategy explains why an owner of Machines must not start a rollout yet; empty if it has the strategy that the files give it.
+// AwaitedStrategy explains why an owner of Machines must not start a rollout yet; empty if it has the strategy that the files give it. A
+// strategy with a conflict never arrives.
 func AwaitedStrategy(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, owner metav1.Object) string {
-	if len(all) == 0 {
+	own := Selecting(all, cluster)
+	if len(own) == 0 {
 		return ""
 	}
-	present := effective.Of(owner).UpdateStrategy
-	values, _ := Resolve(all, cluster) // a refusal of another field holds the strategy too
-	wanted, fallback := values[effective.Strategy], effective.Default(effective.Strategy)
-	if present.Annotated || wanted.Source == "" && present.Source == effective.Behavior || cmp.Or(wanted.Text, fallback) == cmp.Or(present.Value, fallback) {
+	present, chosen := effective.Of(owner).UpdateStrategy, choose(own)
+	if present.Annotated || chosen.values[effective.Strategy].Source == "" || chosen.conflicts[effective.Strategy] != nil {
 		return ""
 	}
-	return fmt.Sprintf("the rollout starts when the Cluster has got the update strategy %s; see: %s", cmp.Or(wanted.Text, fallback),
-		shell.Command("slipway describe cluster %s -n %s", cluster.Name, cluster.Namespace))
+	values, refusal := Resolve(all, cluster)
+	wanted := values[effective.Strategy]
+	if wanted.Text == cmp.Or(present.Value, effective.Default(effective.Strategy)) {
+		return ""
+	}
+	message := fmt.Sprintf("the rollout starts when the update strategy %s of %s arrives, or when you choose one with the annotation %s", wanted.Text,
+		wanted.Source, inplace.StrategyAnnotation)
+	if refusal != nil {
+		return message + "; its settings are refused: " + refusal.Error()
+	}
+	return message
+}
+
+// NeedsStrategyNow reports whether a Cluster gets its update strategy before its wave. Otherwise slow waves would hold a rollout for days.
+// Waves that a failure or a person holds pass nothing on.
+func NeedsStrategyNow(all []configv1.ClusterSettings, wanted Values, owners []Owner) bool {
+	source := named(all, wanted[effective.Strategy].Object())
+	if source == nil || !slices.ContainsFunc(owners, Owner.AwaitsSettings) {
+		return false
+	}
+	applied := conditions.Find(source.Status.Conditions, configv1.SettingsAppliedCondition)
+	held := []string{waves.StoppedReason, configv1.WaitingForWaveReason, configv1.SettingsRefusedReason, clusterv1.PausedReason}
+	return applied != nil && applied.ObservedGeneration == source.Generation && !slices.Contains(held, applied.Reason)
+}
+
+// AwaitsSettings reports whether the rollout of an owner waits for its update strategy.
+func (o Owner) AwaitsSettings() bool {
+	rollout := conditions.Find(o.Conditions, clusterv1.RollingOutCondition)
+	return rollout != nil && rollout.Reason == configv1.WaitingForSettingsReason
 }

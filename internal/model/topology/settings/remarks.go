@@ -106,9 +106,9 @@ func Remarks(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, owners 
 	for _, field := range Changes(cluster, wanted) {
 		r.add(field, Pending, cmp.Or(wanted[field].Object(), recorded[field].Object()), "%s becomes %s", field, Describe(field, r.final[field]))
 	}
-	values, _ := given(own)
+	given := choose(own).values
 	for field, value := range wanted {
-		if _, isGiven := values[field]; !isGiven && !isMarker(field) && value.Object() != "" && !r.final[field].Annotated {
+		if value != given[field] && !isMarker(field) && value.Object() != "" && !r.final[field].Annotated {
 			r.add(field, Kept, value.Object(), "%s=%s is kept, although %s no longer gives it: %s", field, value.Text, value.Source,
 				whyKept(all, cluster, recorded, field))
 		}

@@ -29,7 +29,7 @@ import (
 const ResetsAnnotation = "slipway.dev/resets"
 
 // markerPrefix and the name of ClusterSettings are the field of a line in a record. It says that their values return to the defaults, and
-// has their limits for waves, because both must outlast the object.
+// has their priority and their limits for waves, because these must outlast the object.
 const markerPrefix = "resetOnRemoval."
 
 func isMarker(field string) bool { return strings.HasPrefix(field, markerPrefix) }
@@ -53,6 +53,9 @@ func markers(own []*configv1.ClusterSettings, cluster *clusterv1.Cluster) Values
 		if limits.ChangeFirst != "" {
 			text.Set("first", limits.ChangeFirst)
 		}
+		if priority(object) != 0 {
+			text.Set("priority", fmt.Sprint(priority(object)))
+		}
 		if limits.MinHealthySeconds > 0 {
 			text.Set("healthy", fmt.Sprint(limits.MinHealthySeconds))
 		}
@@ -61,15 +64,27 @@ func markers(own []*configv1.ClusterSettings, cluster *clusterv1.Cluster) Values
 	return values
 }
 
-// kept returns the recorded values that stay unless ClusterSettings give others.
-func kept(all []configv1.ClusterSettings, cluster *clusterv1.Cluster) Values {
-	recorded, staying := Recorded(cluster), Values{}
+// keptForProtection is needed because kubectl delete -f removes the settings even if the API refuses to delete their Cluster.
+const keptForProtection = "the Cluster is protected from deletion; apply the settings again, with the value that you want"
+
+// kept returns the recorded values that stay unless ClusterSettings give others. A protected Cluster also keeps the outranking ones, which
+// have had a higher priority than the remaining objects.
+func kept(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, chosen choice) (staying, outranking Values) {
+	recorded := Recorded(cluster)
+	staying, outranking = Values{}, Values{}
 	for field, value := range recorded {
-		if whyKept(all, cluster, recorded, field) != "" {
+		why := whyKept(all, cluster, recorded, field)
+		if why != "" {
 			staying[field] = value
 		}
+		if rank, isGiven := chosen.ranks[field]; why == keptForProtection && isGiven {
+			marker, _ := url.ParseQuery(recorded[markerPrefix+value.Object()].Text)
+			if had, _ := strconv.Atoi(marker.Get("priority")); had > int(rank) {
+				outranking[field] = value
+			}
+		}
 	}
-	return staying
+	return staying, outranking
 }
 
 // whyKept explains why a recorded value stays when its source no longer gives it; empty if it returns to the default.
@@ -90,8 +105,7 @@ func whyKept(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, recorde
 	case !resets:
 		return "write the value that you want into ClusterSettings"
 	case (object == nil || !Selects(object, cluster)) && !losses.Allowed(losses.OfCluster(cluster)):
-		// kubectl delete -f removes the settings even if the API refuses to delete their Cluster.
-		return "the Cluster is protected from deletion; apply the settings again, or write the value that you want"
+		return keptForProtection
 	}
 	return ""
 }
@@ -103,8 +117,7 @@ func HasVoidDefaults(all []configv1.ClusterSettings, cluster *clusterv1.Cluster,
 	if recorded.Source == "" {
 		return false
 	}
-	values, _ := given(Selecting(all, cluster))
-	return values[effective.SafeDefaults].Source == "" && (recorded.Text == "false" && builtin.IsCurrent(cluster) ||
+	return choose(Selecting(all, cluster)).values[effective.SafeDefaults].Source == "" && (recorded.Text == "false" && builtin.IsCurrent(cluster) ||
 		slices.ContainsFunc(owners, func(owner Owner) bool { return owner.Ignored(effective.SafeDefaults) != "" }))
 }
 

@@ -32,13 +32,14 @@ func IsNew(cluster *clusterv1.Cluster) bool {
 // Resolve returns the record of a Cluster after all waves. With an error, the Cluster must keep the one that it has.
 func Resolve(all []configv1.ClusterSettings, cluster *clusterv1.Cluster) (Values, error) {
 	own := Selecting(all, cluster)
-	values, conflict := given(own)
-	staying := kept(all, cluster)
-	merged := classDefaults(cluster).With(staying).With(values).With(markers(own, cluster))
+	chosen := choose(own)
+	values := chosen.values
+	staying, outranking := kept(all, cluster, chosen)
+	merged := classDefaults(cluster).With(staying).With(values).With(outranking).With(markers(own, cluster))
 	if policies := merged[effective.Policies]; merged[effective.Provider].Text == effective.OwnNetwork && isOfClass(policies) {
 		merged[effective.Policies] = Value{"false", policies.Source}
 	}
-	return merged, cmp.Or(conflict, checkNetwork(values[effective.Provider], cluster), checkAddresses(values[effective.Addresses], cluster))
+	return merged, cmp.Or(chosen.firstConflict(), checkNetwork(values[effective.Provider], cluster), checkAddresses(values[effective.Addresses], cluster))
 }
 
 func isOfClass(value Value) bool { return strings.HasPrefix(value.Source, clusterv1.ClusterClassKind) }

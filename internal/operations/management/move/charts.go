@@ -18,7 +18,9 @@ func otherChartSetting(a, b *object) string {
 	if open != b.GetAnnotations()[waves.RecordAnnotation] && open != "" && strings.Contains(fmt.Sprint(a.Object["status"]), waves.StoppedReason) {
 		return waves.RecordAnnotation
 	}
-	for _, name := range []string{helmv1.KeepReleaseAnnotation, helmv1.ResolvedAnnotation, waves.MaxChangingAnnotation, waves.FirstAnnotation} {
+	for _, name := range []string{
+		helmv1.KeepReleaseAnnotation, helmv1.ResolvedAnnotation, waves.MaxChangingAnnotation, waves.FirstAnnotation, waves.MinHealthyAnnotation,
+	} {
 		if is(a, charts.ChartKind) && a.GetAnnotations()[name] != b.GetAnnotations()[name] {
 			return name
 		}

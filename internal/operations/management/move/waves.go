@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -28,11 +30,13 @@ func (m *mover) keepWavesTogether(jobs []*job) {
 			continue
 		}
 		users := slices.DeleteFunc(slices.Clone(m.source.units), func(u *unit) bool {
-			return !appliesTo(o, u.root) || u.root.GetDeletionTimestamp() != nil || markOf(u.root).isPastCommit()
+			return !takesPart(o, u.root) || u.root.GetDeletionTimestamp() != nil || markOf(u.root).isPastCommit()
 		})
 		stays := slices.IndexFunc(users, func(u *unit) bool { return moving[keyOf(u.root)] == nil })
 		for _, u := range users {
-			if j := moving[keyOf(u.root)]; j != nil && stays >= 0 {
+			if j := moving[keyOf(u.root)]; j != nil && !appliesTo(o, u.root) { // the object and its record would not go along
+				j.problem = m.refuseChange("%s takes settings back from %s in waves; complete or revert that change", refTo(o), refTo(u.root))
+			} else if j != nil && stays >= 0 {
 				j.problem = m.refuseChange("%s changes in waves, and %s would stay; move them together, or complete or revert that change",
 					refTo(o), refTo(users[stays].root))
 			}
@@ -41,6 +45,12 @@ func (m *mover) keepWavesTogether(jobs []*job) {
 	if len(healthy(jobs)) < len(moving) {
 		m.keepWavesTogether(jobs) // the refused Clusters can have further charts and policies
 	}
+}
+
+// takesPart adds the Clusters from which settings take their values back.
+func takesPart(o, root *object) bool {
+	return appliesTo(o, root) ||
+		is(o, settings.Kind) && is(root, clusterKind) && settings.Concerns(typed[configv1.ClusterSettings](o), typed[clusterv1.Cluster](root))
 }
 
 func changesInWaves(o *object) bool {
