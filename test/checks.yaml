@@ -163,6 +163,7 @@ shards:
 - {name: soak-94, prepare: make images, steps: [{name: seed, run: make soak SEED=94 STEPS=new, tests: [test/e2e TestSoak]}]}
 - {name: soak-109, prepare: make images, steps: [{name: seed, run: make soak SEED=109 STEPS=new, tests: [test/e2e TestSoak]}]}
 - {name: soak-110, prepare: make images, steps: [{name: seed, run: make soak SEED=110 STEPS=new, tests: [test/e2e TestSoak]}]}
+- {name: soak-123, prepare: make images, steps: [{name: seed, run: make soak SEED=123 STEPS=new, tests: [test/e2e TestSoak]}]}
 - {name: class-versions, prepare: make images, e2e: [TestClassVersions]}
 - {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
 - name: charts

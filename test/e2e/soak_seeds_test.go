@@ -27,10 +27,11 @@ var pinnedSeeds = map[uint64]string{
 	94:  "kill-agent-during@freeze-Frozen down-during@move-Held volume-drill",
 	109: "volume-folder power-during@restore-Copying loss-during@stop-Finishing",
 	110: "kill-during@move-Held volume-freeze",
+	123: "settings-pruned",
 }
 
 // pinnedBlocks are checksums of the steps of all seeds, by the first seed of their block.
-var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a", 61: "837881d6254839ec"}
+var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a", 61: "837881d6254839ec", 121: "fecdf9613fb5df7a"}
 
 func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
 	t.Helper()
