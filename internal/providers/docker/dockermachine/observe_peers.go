@@ -24,8 +24,11 @@ var seriesImage = regexp.MustCompile(`^slipway\.dev/[-a-z]+:v\d+(\.\d+)?$`)
 // needsSeriesImages is true for a node from an older or foreign image in a cluster with add-ons. The network keeps its newer image when
 // policies are switched off.
 func needsSeriesImages(s *Snapshot) bool {
-	return s.Cluster != nil && s.Container.Value.Labels[addons.SeriesLabel] == "" &&
-		(addons.Managed(s.Cluster) || effective.Of(s.Cluster).NetworkPolicies.IsSet())
+	if s.Cluster == nil || s.Container.Value.Labels[addons.SeriesLabel] != "" {
+		return false
+	}
+	policies := effective.Of(s.Cluster).NetworkPolicies
+	return addons.Managed(s.Cluster) || policies.IsSet() && policies.Err == nil
 }
 
 // observePeer finds a control plane with images that a node needs before its bootstrap. No registry has them, and the engine need not.
