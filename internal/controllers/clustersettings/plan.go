@@ -12,6 +12,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
@@ -53,6 +54,7 @@ func newProgress(s Snapshot) (p progress) {
 	st := newState(s)
 	p.removing = removingCondition(s, st.members)
 	rollout := waves.Rollout[member]{Kind: settings.Kind, Owner: s.Settings, Changes: st.changes(), Limits: limits, Now: s.Now}
+	isFirstPlan := conditions.Find(s.Settings.Status.Conditions, configv1.SettingsAppliedCondition) == nil
 	for _, m := range st.members {
 		next := waves.Member[member]{
 			Value: m, Name: m.Name, Labels: m.Labels, Change: st.changeFor(m), Unhealthy: m.Trouble != "",
@@ -65,6 +67,9 @@ func newProgress(s Snapshot) (p progress) {
 			}
 		}
 		next.Stage = p.stageOf(s, m, next)
+		if isFirstPlan && limits.MinHealthy > 0 && next.Stage == waves.Done && st.inherits(s, m) {
+			next.Stage = waves.Changing // it enters the record, and so must stay healthy
+		}
 		if starts := removalStarts(s, m, p.removing.LastTransitionTime.Time); !starts.IsZero() {
 			next.Delayed, next.Begun, p.removalStarts = true, false, plan.Earliest(p.removalStarts, starts)
 		}

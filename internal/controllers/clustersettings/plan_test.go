@@ -227,6 +227,17 @@ func TestOnlyAStrategyThatArrivesHoldsARollout(t *testing.T) {
 	}
 }
 
+func TestARenameSkipsNoHealthyTime(t *testing.T) {
+	const spec = "addons: [], rollout: {changeFirst: name=c, minHealthySeconds: 600}"
+	f := newFleet(t, spec)
+	f.expect("c:")
+	f.edit(1, spec)
+	f.expectOf(1, ":")
+	f.all = f.all[1:]
+	f.expect("c:")
+	f.expect(":.*WaveStaysHealthy.*Cluster c ")
+}
+
 func TestRefusalsChangeNothing(t *testing.T) {
 	newFleet(t, "addons: []", "clusterName: b, addons: [storage]").expect(":.*Cluster b: ClusterSettings/s0 and ClusterSettings/s1 differ in addons")
 	newFleet(t, "network: {provider: Default}").expect(":.*cannot change the Pod network")

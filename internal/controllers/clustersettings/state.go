@@ -129,6 +129,16 @@ func (st state) hasDropped(m member, change string) bool {
 	return change != st.whole && len(st.current(change).Intersection(st.own).Difference(m.gets)) > 0
 }
 
+// inherits reports whether a member has got a pending value from another object, as before a rename. The waves of that one are unknown.
+func (st state) inherits(s Snapshot, m member) bool {
+	for field, value := range settings.Recorded(m) {
+		if id := part(field, value); value.Object() != "" && value.Object() != s.Settings.Name && m.gets.Has(id) && st.pending.Has(id) {
+			return true
+		}
+	}
+	return false
+}
+
 // changeFor returns the change that a member has or waits for; empty if it has none of the pending parts.
 func (st state) changeFor(m member) string {
 	open := slices.DeleteFunc(slices.Clone(st.recorded[m.Name]), func(change string) bool { return len(st.current(change)) == 0 || st.hasDropped(m, change) })

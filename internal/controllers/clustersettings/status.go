@@ -83,8 +83,11 @@ func (p progress) warning() plan.Warning {
 			lost = append(lost, losses.Sentences(losses.OfSettings(m, m.Wanted.On(m.Cluster.Cluster), unread))...)
 		}
 	}
-	if len(lost) == 0 {
-		return p.Warning
+	switch {
+	case len(lost) > 0:
+		return plan.Warning{Reason: removedReason, Message: "Apply the earlier settings to prevent this: " + plan.JoinFirst(lost, 3, " ")}
+	case p.removing.Type != "": // a canary is no member once it has lost its values
+		return plan.Warning{}
 	}
-	return plan.Warning{Reason: removedReason, Message: plan.JoinFirst(lost, 3, " ") + " To prevent that, apply the earlier settings."}
+	return p.Warning
 }
