@@ -177,6 +177,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	if forecast.Effects, err = simulator.classEffects(ctx, clusters, options.inFull); err != nil {
 		return forecast, err
 	}
+	simulator.markChangedSettings(forecast.Effects)
 	simulator.nameReplacedMachines(forecast.Effects)
 	simulator.addVolumes(&forecast)
 	simulator.addWindows(&forecast, policies)

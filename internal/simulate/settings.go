@@ -80,6 +80,7 @@ func (s *Simulator) addSettingChanges(ctx context.Context, f *Forecast, options 
 		if len(fields) == 0 {
 			continue
 		}
+		s.changedSettings = append(s.changedSettings, client.ObjectKeyFromObject(cluster).String())
 		before, after := settings.InEffect(cluster, settings.Recorded(cluster)), settings.InEffect(cluster, wanted)
 		for _, field := range fields {
 			changes.add(cluster, fmt.Sprintf("%s: %s -> %s", field, cmp.Or(before[field].Value, effective.Default(field), "unset"),
@@ -88,6 +89,15 @@ func (s *Simulator) addSettingChanges(ctx context.Context, f *Forecast, options 
 		f.Losses = append(f.Losses, SettingLosses(ctx, func() engine.Workloads { return options.Source.Workloads }, cluster, wanted.On(cluster))...)
 	}
 	f.Settings = changes.lines()
+}
+
+// markChangedSettings keeps a forecast of classes from saying that nothing changes for such a Cluster.
+func (s *Simulator) markChangedSettings(effects []ClusterEffect) {
+	for i := range effects {
+		if slices.Contains(s.changedSettings, effects[i].Cluster) {
+			effects[i].Changes = append(slices.Clip(effects[i].Changes), "its settings, as listed below")
+		}
+	}
 }
 
 // addSettingRemarks runs after the controllers. It names the values of the files that the Clusters do not follow.

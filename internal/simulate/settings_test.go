@@ -74,7 +74,7 @@ func TestARevertTakesASettingBack(t *testing.T) {
 	r.expect(r.states(), "^$")
 
 	machines, rebased := r.machineNames(), r.applied.cluster("old", builtin.Containers, laterPatch, "")
-	r.expect(r.plan(rebased).Text(), `default/old: addons: storage -> storage,load-balancer,metrics`, "!does not exist", "!replaced.*[1-9]")
+	r.expect(r.plan(rebased).Text(), `default/old: addons: storage -> storage,load-balancer,metrics`, "!does not exist", "replaces no machine")
 	r.commit(rebased)
 	r.expect(r.machineNames(), regexp.QuoteMeta(fmt.Sprint(machines)))
 	r.expect(r.values("old"), regexp.QuoteMeta(fmt.Sprint(r.values("new"))))

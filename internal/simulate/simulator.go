@@ -88,6 +88,8 @@ type Simulator struct {
 	untrackedChanges uint64
 	// chartsHidden and settingsHidden are true if the user may not list these kinds.
 	chartsHidden, settingsHidden bool
+	// changedSettings are the Clusters, as namespace/name, whose settings a forecast changes.
+	changedSettings []string
 	// idle is true if the last round of Run changed nothing.
 	idle bool
 	// reconcileCount counts the reconciles of all controllers.

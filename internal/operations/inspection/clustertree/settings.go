@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
@@ -33,5 +35,19 @@ func (t Tree) SettingRemarks() []settings.Remark {
 	if t.Cluster == nil || t.SettingsHidden || len(t.Settings) == 0 && !settings.HasRecord(t.Cluster) {
 		return nil
 	}
-	return settings.Remarks(t.Settings, t.Cluster, t.SettingOwners())
+	remarks := settings.Remarks(t.Settings, t.Cluster, t.SettingOwners())
+	for i, remark := range remarks {
+		if strings.Contains(remark.Text, inplace.StrategyAnnotation) && hasStrategy(t.Cluster.Spec.Topology) {
+			remarks[i].Text += "; remove it from the metadata of controlPlane and of the workers in spec.topology of the Cluster"
+		}
+	}
+	return remarks
+}
+
+// hasStrategy reports whether a topology passes the annotation on, so that it returns to the parts.
+func hasStrategy(topology clusterv1.Topology) bool {
+	return topology.ControlPlane.Metadata.Annotations[inplace.StrategyAnnotation] != "" ||
+		slices.ContainsFunc(topology.Workers.MachineDeployments, func(group clusterv1.MachineDeploymentTopology) bool {
+			return group.Metadata.Annotations[inplace.StrategyAnnotation] != ""
+		})
 }

@@ -49,12 +49,11 @@ var alerting = map[diagnosis.Level][]string{
 
 // withoutAlert lists the other conditions by the reason why they need no alert of their own.
 var withoutAlert = map[string]string{
-	"RemovingValues":                     "a normal step of ClusterSettings; SettingsApplied reports its failure",
 	"Ready of the Machine includes them": "NodeHealthy HealthCheckSucceeded Updating BootstrapConfigReady InfrastructureReady",
 	"Ready or Available of their object includes them": "LoadBalancerAvailable ContainerProvisioned PreLoadedImagesReady BootstrapCompleted EndpointAvailable " +
 		"VMProvisioned NodeProvisioned EtcdProvisioned APIServerProvisioned HostClaimed DataSecretAvailable CertificatesAvailable Initialized " +
 		"ControlPlaneInitialized ControlPlaneAvailable WorkersAvailable HelmReleaseProxySpecsUpToDate HelmReleaseProxiesReady HelmReleaseReady ClusterAvailable",
-	"they repeat other conditions": "Reconciling UpToDate " +
+	"they repeat other conditions": "Reconciling UpToDate RemovingValues " +
 		"ControlPlaneMachinesUpToDate WorkerMachinesUpToDate",
 	"they exist only on a Machine that has failed its health check":                "OwnerRemediated ExternallyRemediated Replaceable",
 	"SlipwayDeletionSlow and SlipwayMachineNotReady report it":                     "Deleting",

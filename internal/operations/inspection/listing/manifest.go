@@ -69,6 +69,11 @@ func Settings(tree clustertree.Tree, read clustertree.TemplateReader) ([]*unstru
 
 // SettingsNotes name the settings that a manifest lacks or, if it includes them, the other Clusters that an edit would change.
 func SettingsNotes(ctx context.Context, c client.Reader, tree clustertree.Tree, included bool) (notes []string, _ error) {
+	for _, remark := range tree.SettingRemarks() {
+		if remark.State == settings.Kept {
+			notes = append(notes, "no manifest has this value: "+remark.Text+".")
+		}
+	}
 	own := settings.Selecting(tree.Settings, tree.Cluster)
 	switch {
 	case tree.SettingsHidden && included:
@@ -77,13 +82,14 @@ func SettingsNotes(ctx context.Context, c client.Reader, tree clustertree.Tree, 
 	case tree.SettingsHidden && settings.HasRecord(tree.Cluster):
 		return []string{"you may not list ClusterSettings, so the manifest may lack some that apply to this Cluster."}, nil
 	case len(own) == 0:
-		return nil, nil
+		return notes, nil
 	case !included:
 		var names []string
 		for _, object := range own {
 			names = append(names, object.Name)
 		}
-		return []string{"the manifest lacks the ClusterSettings that apply to this Cluster: " + strings.Join(names, ", ") + ". To include them, add --settings."}, nil
+		lacking := "the manifest lacks the ClusterSettings that apply to this Cluster: " + strings.Join(names, ", ") + ". To include them, add --settings."
+		return append(notes, lacking), nil
 	}
 	clusters := &clusterv1.ClusterList{}
 	if err := c.List(ctx, clusters, client.InNamespace(tree.Cluster.Namespace)); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -125,6 +126,8 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	switch {
 	case cause.Condition.Reason == diagnosis.ControllersStoppedReason:
 		return []Suggestion{advice("bring the controllers back:"), {Text: a.Tree.StartControllers, Command: true}}
+	case cause.Kind == settings.Kind.Kind && cause.GetAnnotations()[settings.ResetsAnnotation] != "":
+		return forRemoval(cause)
 	case diagnosis.StandsAlone(cause.Kind) && cause.Condition.Type != clusterv1.SetAsideCondition:
 		return a.forOwnKind(cause)
 	case cause.Condition.Reason == waves.ProvingReason:

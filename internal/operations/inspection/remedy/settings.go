@@ -4,6 +4,7 @@ package remedy
 
 import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -19,4 +20,12 @@ func (a Advisor) forSettings(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("correct the settings in their file, or here:"), a.edit(cause.Object)}
 	}
 	return []Suggestion{run("kubectl get clustersettings %s%s --watch", cause.GetName(), namespace)}
+}
+
+// forRemoval is for the object that the controllers create in place of deleted settings. An edit of it changes no Cluster.
+func forRemoval(cause diagnosis.Problem) []Suggestion {
+	return []Suggestion{
+		advice("to take the removal back, apply ClusterSettings " + cause.GetAnnotations()[settings.ResetsAnnotation] + " again; to follow it:"),
+		run("kubectl get clustersettings%s --watch", operations.NamespaceFlag(cause.GetNamespace())),
+	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -30,6 +32,13 @@ func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
 			return []Suggestion{
 				advice("undo the change, which keeps the local volumes:"), a.editSpec(cause.Object),
 				advice("or give up the data of Machine " + held.Name + ", and allow new Machines:"), discard(held), a.setStrategy(cause.Object, inplace.IfPossible),
+			}
+		}
+		setting := effective.Of(a.userManagedObject(cause.Object)).UpdateStrategy
+		if name, inFile := strings.CutPrefix(setting.Source, settings.Kind.Kind+"/"); inFile {
+			return []Suggestion{
+				advice("undo the change, or choose another updateStrategy in " + setting.Source + "; a replaced machine loses the data on its disks:"),
+				run("kubectl edit clustersettings %s%s", name, operations.NamespaceFlag(cause.GetNamespace())),
 			}
 		}
 		return []Suggestion{advice("undo the change, or choose another strategy; a replaced machine loses the data on its disks:"), a.editSpec(cause.Object)}
