@@ -97,7 +97,8 @@ func TestTurnIsNotInheritedByName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, again := testStartQueue(1), clusterNamed("a", "a1")
 		again.UID = "another"
-		if !askFor(q, "a1", nil) || !askFor(q, "a1", nil) || q.Ask(again, "tested", subjectKey, func() {}) {
+		first, second := askFor(q, "a1", nil), askFor(q, "a1", nil)
+	if !first || !second || q.Ask(again, "tested", subjectKey, func() {}) {
 			t.Error("the first Cluster must keep its turn, and the second one wait")
 		}
 		time.Sleep(time.Second)
