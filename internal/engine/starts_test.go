@@ -98,7 +98,7 @@ func TestTurnIsNotInheritedByName(t *testing.T) {
 		q, again := testStartQueue(1), clusterNamed("a", "a1")
 		again.UID = "another"
 		first, second := askFor(q, "a1", nil), askFor(q, "a1", nil)
-	if !first || !second || q.Ask(again, "tested", subjectKey, func() {}) {
+		if !first || !second || q.Ask(again, "tested", subjectKey, func() {}) {
 			t.Error("the first Cluster must keep its turn, and the second one wait")
 		}
 		time.Sleep(time.Second)
