@@ -27,7 +27,7 @@ func AwaitsTurn(from Reader, cluster *clusterv1.Cluster) bool {
 	return !r.engine.pacer.starts.Ask(cluster, r.name, key, func() { r.wake(key) })
 }
 
-// decideWithStarts decides, and tells the StartQueue which cluster keeps the controllers busy.
+// decideWithStarts decides, and reports to the StartQueue which cluster keeps the controllers busy.
 func (r *reconciler) decideWithStarts(ctx context.Context, reader *reader, state *objectState) (*decision, error) {
 	pacer, id := &r.engine.pacer, r.idOf(reader.key)
 	if pacer.starts == nil {
