@@ -32,8 +32,8 @@ type Components struct {
 	// Name is the value of the label cluster.x-k8s.io/provider, such as infrastructure-aws.
 	Name, Version, Namespace string
 	Objects                  []*unstructured.Unstructured
-	// implicit is true if the user has not chosen the version.
-	implicit bool
+	// source is the place from which the components were read.
+	source Source
 	// manager is the name of the Deployment with the provider's controllers.
 	manager string
 	// certificatesExpire and bundles are set if Slipway has issued certificates. bundles has the authority of each
@@ -57,7 +57,7 @@ func Parse(raw []byte, source Source, lookup func(string) (string, bool)) (*Comp
 	if err != nil {
 		return nil, err
 	}
-	c := &Components{Name: source.Name, Version: source.Version, implicit: source.Implicit}
+	c := &Components{Name: source.Name, Version: source.Version, source: source}
 	for _, object := range content.Objects {
 		c.Objects = append(c.Objects, object.Unstructured)
 		c.Name = cmp.Or(c.Name, object.GetLabels()[clusterv1.ProviderNameLabel])

@@ -126,7 +126,7 @@ func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
 		return builtInError(p.Name)
 	case installed.GetNamespace() != p.Namespace:
 		return fmt.Errorf("provider %s is installed in namespace %s, and these components use %s; remove it first, which keeps its clusters", p.Name, installed.GetNamespace(), p.Namespace)
-	case p.implicit && versions.IsOlder(p.Version, installed.version()):
+	case p.source.Implicit && versions.IsOlder(p.Version, installed.version()):
 		return fmt.Errorf("provider %[1]s is installed in version %[2]s, and the release that was found, %[3]s, is older; name the version: %[1]s:%[2]s keeps it, and %[1]s:%[3]s downgrades",
 			p.Name, installed.version(), p.Version)
 	case !upgrade && installed.version() != p.Version && !installed.has(unfinishedAnnotation):
@@ -237,6 +237,9 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 		kinds = append(kinds, kind.String())
 	}
 	annotations := map[string]string{kindsAnnotation: strings.Join(kinds, ",")}
+	if place := p.source.place(); place != "" {
+		annotations[sourceAnnotation] = place
+	}
 	if !p.certificatesExpire.IsZero() {
 		annotations[expiryAnnotation] = p.certificatesExpire.UTC().Format(time.RFC3339)
 	}

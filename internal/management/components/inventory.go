@@ -34,6 +34,9 @@ const (
 	kindsAnnotation = "slipway.dev/kinds"
 	// expiryAnnotation holds the first expiry of the certificates that Slipway has issued for the provider, as RFC 3339.
 	expiryAnnotation = "slipway.dev/certificates-expire"
+	// sourceAnnotation holds the URL or the absolute path of the components, without password and query. The templates of the
+	// release are in the same folder.
+	sourceAnnotation = "slipway.dev/components"
 	// unfinishedAnnotation is set until all objects are applied.
 	unfinishedAnnotation = "slipway.dev/unfinished"
 )

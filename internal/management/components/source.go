@@ -41,6 +41,19 @@ func (s Source) String() string {
 	return address.Redacted()
 }
 
+// place locates the source from any folder and without secrets; it is empty for the standard input.
+func (s Source) place() string {
+	if address, err := url.Parse(s.URL); err == nil && s.URL != "" {
+		address.User, address.RawQuery = nil, ""
+		return address.String()
+	}
+	path, err := filepath.Abs(s.Path)
+	if err != nil || s.Path == "" || s.Path == "-" {
+		return ""
+	}
+	return path
+}
+
 // Config is clusterctl's configuration file.
 type Config struct {
 	// variables are the other settings at the top of the file, by their names in lower case.
