@@ -5,187 +5,142 @@ package e2e
 import (
 	"encoding/base64"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"os/exec"
-	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/drone/envsubst/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-const simulatorURL = "http://127.0.0.1:4566"
+// awsSite is a management cluster with the AWS provider.
+type awsSite struct {
+	*managementCluster
+	account *awsAccount
+	// from is the older version with a machine image.
+	from string
+	// sections are those of the page, by their numbers.
+	sections []string
+	folder   string
+}
 
-const awsHealthCheck = `
-apiVersion: cluster.x-k8s.io/v1beta1
-kind: MachineHealthCheck
-metadata: {name: aws}
-spec:
-  clusterName: aws
-  selector: {matchLabels: {cluster.x-k8s.io/deployment-name: aws-md-0}}
-  unhealthyConditions: [{type: Ready, status: Unknown, timeout: 5s}]
-`
-
-// TestAWS runs a cluster of the AWS provider beside one of containers and one in memory, and upgrades all at the same
-// time. test/aws/run starts it.
+// TestAWS follows docs/guides/aws.md beside a cluster on a host, and has faults between its steps. test/aws/run starts it.
 func TestAWS(t *testing.T) {
 	release, from := os.Getenv("SLIPWAY_E2E_AWS"), os.Getenv("SLIPWAY_E2E_AWS_FROM")
 	if release == "" {
 		t.Skip("needs the AWS provider and a container without a route to any cloud: run make e2e-long SHARD=aws")
 	}
-	requireNoDefaultRoute(t)
-	m := startManagementCluster(t)
-	startSimulator(t, filepath.Join(release, "..", "simulator"))
-	m.installAWSProvider(release)
+	account := startAWSAccount(t, release, from, version)
+	s := &awsSite{managementCluster: newManagementCluster(t), account: account, from: from, folder: t.TempDir()}
+	s.readPage()
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("provider:\n%s", tail(filepath.Join(s.home, "logs", "infrastructure-aws.log"), 10))
+		}
+	})
 
-	m.mustSlipway("create", "cluster", "containers", "--kubernetes-version", from, "--worker-machine-count", "1")
-	m.mustSlipway("create", "cluster", "memory", "--provider", "memory", "--kubernetes-version", from, "--worker-machine-count", "2")
-	m.mustKubectl(awsTemplate(t, release, from), "apply", "-f", "-")
-	m.mustKubectl("", "wait", "--for=condition=Ready", "clusters.v1beta1.cluster.x-k8s.io/aws", "--timeout=5m")
-	sizes := map[string]int{"aws": 5, "containers": 2, "memory": 3}
-	m.waitForMachines(sizes, from)
-	m.mustKubectl("", "wait", "--for=condition=Available", "clusters", "--all", "--timeout=2m")
-	var zones []string
-	for _, machine := range slices.DeleteFunc(m.machinesOf("aws"), func(machine clusterv1.Machine) bool { return !isControlPlaneMachine(machine) }) {
-		zones = append(zones, machine.Spec.FailureDomain)
+	s.followSteps(1, 2)
+	s.connect()
+	s.step("causes", s.testCausesOfFailures)
+	s.stage("host", s.createClusterOnHost)
+	s.stage("create", func(t *testing.T) {
+		s.followSteps(3, 4, 5)
+		s.waitForMachines(map[string]int{"demo": 4}, from)
+		s.expectZones(t)
+	})
+	s.step("terminated instance", s.testTerminatedInstance)
+	s.stage("upgrade", func(t *testing.T) {
+		s.followSteps(6)
+		s.waitForMachines(map[string]int{"demo": 4, "metal": 1}, version)
+		s.connectWorkload(keyOf("demo")).expectVersions(t, true, version, version, version)
+	})
+	s.step("provider off", s.testScalingWithoutProvider)
+	s.step("terminal failure", s.testTerminalFailure)
+	s.stage("delete", s.testDeletion)
+	s.step("no metadata address", account.expectNoMetadataRequests)
+	s.step("no credentials in logs", s.expectNoCredentialsInLogs)
+}
+
+func (s *awsSite) readPage() {
+	page, err := os.ReadFile(filepath.Join(repoRoot, "docs/guides/aws.md"))
+	s.must(err)
+	s.sections = regexp.MustCompile(`\n## \d+\. `).Split(s.account.standInCharts(string(page)), -1)
+	s.must(os.WriteFile(filepath.Join(s.folder, "aws-credentials"), []byte(validAWSCredentials), 0o600))
+}
+
+func (s *awsSite) followSteps(numbers ...int) {
+	s.t.Helper()
+	for _, number := range numbers {
+		s.followText(s.sections[number], s.folder, "/mnt/safe", s.folder, "v1.36.8", s.from, "v1.37.3", version,
+			"install aws:v2.13.0", "install aws:v2.13.0 --yes "+s.account.endpointFlags())
 	}
-	if slices.Sort(zones); !slices.Equal(zones, []string{"us-east-1a", "us-east-1b", "us-east-1c"}) {
+}
+
+// createClusterOnHost adds a host in the test's network.
+func (s *awsSite) createClusterOnHost(t *testing.T) {
+	host := &testhosts.Host{Name: "server"}
+	s.must(s.account.network.Start(t.Context(), host))
+	host.MustRun(t, "ip route replace default via "+s.account.address.String())
+	s.mustSlipway(append([]string{"host", "add", "--jump=none", host.Login()}, s.account.network.AddFlags()...)...)
+	s.mustSlipway("create", "cluster", "metal", "--provider", "hosts", "--kubernetes-version", version, "--addons", "none", "--wait")
+}
+
+func (s *awsSite) expectZones(t *testing.T) {
+	var zones []string
+	for _, machine := range s.machinesOf("demo") {
+		if isControlPlaneMachine(machine) {
+			zones = append(zones, machine.Spec.FailureDomain)
+		}
+	}
+	slices.Sort(zones)
+	if !slices.Equal(zones, []string{"us-east-1a", "us-east-1b", "us-east-1c"}) {
 		t.Errorf("the control plane is in the zones %v", zones)
 	}
+}
 
-	// Each command returns only when its control plane is upgraded.
-	var upgrades sync.WaitGroup
-	for name := range sizes {
-		upgrades.Go(func() {
-			if got := m.slipway("upgrade", "cluster", name, "--to", version); got.exitCode != 0 {
-				t.Errorf("upgrade %s: %s", name, got)
-			}
-		})
-	}
-	upgrades.Wait()
-	m.waitForMachines(sizes, version)
-	m.waitForCluster(keyOf("containers"), 1, 1)
-	m.step("terminated instance", func(t *testing.T) { m.replaceTerminatedInstance(sizes) })
-	m.step("provider off", func(t *testing.T) { m.scaleWithoutProvider(sizes) })
-
-	if got := m.slipway("provider", "remove", "aws"); got.exitCode == 0 || !strings.Contains(got.stderr, "AWSCluster default/aws") {
+func (s *awsSite) testDeletion(t *testing.T) {
+	if got := s.slipway("provider", "remove", "aws"); got.exitCode == 0 || !strings.Contains(got.stderr, "AWSCluster default/demo") {
 		t.Errorf("a provider in use was removed: %s", got)
 	}
-	m.mustKubectl("", "delete", "clusters", "--all", "--timeout=5m")
-	if left := simulatorRequest(t, http.MethodGet, "/resources"); left != "" {
-		t.Errorf("left in the simulated account:\n%s", left)
+	s.followSteps(7)
+	if left := s.account.request(http.MethodGet, "/resources"); left != "" || len(s.account.instances()) > 0 {
+		t.Errorf("left in the simulated account:\n%s%v", left, s.account.instances())
 	}
-	m.mustSlipway("provider", "remove", "aws")
+	s.mustSlipway("provider", "remove", "aws")
+	s.mustSlipway("check", "cluster", "metal")
+	s.mustSlipway("delete", "cluster", "metal", "--wait")
 }
 
-// requireNoDefaultRoute ends the test before the provider starts, if that could reach a real cloud.
-func requireNoDefaultRoute(t *testing.T) {
-	t.Helper()
-	routes, err := os.ReadFile("/proc/net/route")
-	if err != nil {
-		t.Fatal(err)
+func (s *awsSite) expectNoCredentialsInLogs(t *testing.T) {
+	logs, err := filepath.Glob(filepath.Join(s.home, "logs", "*"))
+	if err != nil || len(logs) == 0 {
+		t.Fatalf("no logs: %v", err)
 	}
-	for line := range strings.Lines(string(routes)) {
-		if fields := strings.Fields(line); len(fields) > 1 && fields[1] == "00000000" {
-			t.Fatalf("this process has a default route: %s", line)
+	for _, log := range logs {
+		text, err := os.ReadFile(log)
+		s.must(err)
+		if showsAWSCredentials(string(text)) {
+			t.Errorf("%s has the credentials", log)
 		}
 	}
 }
 
-func startSimulator(t *testing.T, program string) {
-	t.Helper()
-	log, err := os.Create(filepath.Join(t.TempDir(), "simulator.log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
-	simulator := exec.Command(program)
-	simulator.Stderr = log
-	if err := simulator.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = simulator.Process.Kill()
-		_ = simulator.Wait()
-		if t.Failed() {
-			logf(t, "simulator:\n%s", tail(log.Name(), 20))
-		}
-	})
-}
-
-func simulatorRequest(t *testing.T, method, resource string) string {
-	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), method, simulatorURL+resource, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK {
-		t.Fatalf("%s %s: %s, %v", method, resource, response.Status, err)
-	}
-	return string(body)
-}
-
-func (m *managementCluster) installAWSProvider(release string) {
-	t := m.t
-	t.Setenv("AWS_B64ENCODED_CREDENTIALS", base64.StdEncoding.EncodeToString([]byte("[default]\naws_access_key_id = test\naws_secret_access_key = test\nregion = us-east-1\n")))
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("provider:\n%s", tail(filepath.Join(m.home, "logs", "infrastructure-aws.log"), 10))
-		}
-	})
-	var endpoints []string
-	for _, service := range []string{"ec2", "elasticloadbalancing", "tagging", "secretsmanager", "ssm", "sts", "s3", "sqs", "events", "eks"} {
-		endpoints = append(endpoints, service+"="+simulatorURL)
-	}
-	// Some of the provider's clients follow only the flag, and others only the variable.
-	t.Log(m.mustSlipway("provider", "install", filepath.Join(release, "infrastructure-components.yaml"), "--program", filepath.Join(release, "..", "manager"),
-		"--arg=--service-endpoints=us-east-1:"+strings.Join(endpoints, ","), "--env", "AWS_ENDPOINT_URL="+simulatorURL, "--env", "AWS_EC2_METADATA_DISABLED=true"))
-	want := strings.Join([]string{"infrastructure-aws", filepath.Base(release), "v1beta1", "capa-system", "Ready"}, " ")
-	if list := m.mustSlipway("provider", "list"); !strings.Contains(strings.Join(strings.Fields(list), " "), want) {
-		t.Errorf("the list lacks %q:\n%s", want, list)
-	}
-}
-
-// awsTemplate returns the provider's published template with its variables filled in.
-func awsTemplate(t *testing.T, release, at string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(release, "cluster-template.yaml"))
-	if err != nil || !strings.Contains(string(text), "apiVersion: cluster.x-k8s.io/v1beta1") {
-		t.Fatalf("the template is not in v1beta1: %v", err)
-	}
-	values := map[string]string{
-		"CLUSTER_NAME": "aws", "KUBERNETES_VERSION": at, "CONTROL_PLANE_MACHINE_COUNT": "3", "WORKER_MACHINE_COUNT": "2",
-		"AWS_REGION": "us-east-1", "AWS_SSH_KEY_NAME": "default", "AWS_CONTROL_PLANE_MACHINE_TYPE": "t3.large", "AWS_NODE_MACHINE_TYPE": "t3.large",
-	}
-	filled, err := envsubst.Eval(string(text), func(name string) string { return values[name] })
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filled
+func showsAWSCredentials(text string) bool {
+	return strings.Contains(text, awsSecret) || strings.Contains(text, base64.StdEncoding.EncodeToString([]byte(validAWSCredentials)))
 }
 
 func (m *managementCluster) machinesOf(cluster string) []clusterv1.Machine {
 	m.t.Helper()
 	found, err := (&workloadCluster{management: m, key: keyOf(cluster)}).listMachines(m.t.Context())
-	if err != nil {
-		m.t.Fatal(err)
-	}
+	m.must(err)
 	return found
 }
 
@@ -206,41 +161,4 @@ func (m *managementCluster) waitForMachines(sizes map[string]int, at string) {
 		}
 		return ""
 	})
-}
-
-// replaceTerminatedInstance checks that the provider's terminal failure is reported, and that a health check repairs it.
-func (m *managementCluster) replaceTerminatedInstance(sizes map[string]int) {
-	workers := slices.DeleteFunc(m.machinesOf("aws"), isControlPlaneMachine)
-	victim := workers[0]
-	simulatorRequest(m.t, http.MethodPost, "/terminate?id="+path.Base(victim.Spec.ProviderID))
-	// Without an event, the provider notices it only at its next resync.
-	m.mustKubectl("", "annotate", "awsmachine", victim.Spec.InfrastructureRef.Name, "test/changed=true")
-	m.expectCondition("Machine", keyOf(victim.Name), "InfrastructureReady=False", "TerminalFailure", "terminated")
-	if got := m.slipway("why", "machine/"+victim.Name); !containsAll(got.stdout, []string{"UpdateError", "kubectl delete machine.cluster.x-k8s.io " + victim.Name}) {
-		m.t.Errorf("why: %s", got)
-	}
-	if got := m.kubectl("", "get", "machines.v1beta1.cluster.x-k8s.io", victim.Name, "-o", "jsonpath={.status.failureReason}"); got.stdout != "UpdateError" {
-		m.t.Errorf("failureReason: %s", got)
-	}
-	m.mustKubectl(awsHealthCheck, "apply", "-f", "-")
-	m.mustKubectl("", "wait", "--for=delete", "machine/"+victim.Name, "--timeout=3m")
-	m.waitForMachines(sizes, version)
-}
-
-// scaleWithoutProvider adds workers while the provider does not run. Only its own cluster waits, and reports the cause.
-func (m *managementCluster) scaleWithoutProvider(sizes map[string]int) {
-	m.mustKubectl("", "scale", "--namespace", "capa-system", "deployment/capa-controller-manager", "--replicas=0")
-	m.mustKubectl("", "wait", "--namespace", "capa-system", "deployment/capa-controller-manager", "--for=condition=Available=false")
-	m.mustKubectl("", "scale", "machinedeployment/aws-md-0", "machinedeployment/memory-workers", "--replicas=3")
-	sizes["aws"]++
-	sizes["memory"]++
-	m.waitForMachines(map[string]int{"memory": sizes["memory"]}, version)
-	eventually(m.t, reportTimeout, "why names the webhook", func() string {
-		if got := m.slipway("why", "cluster/aws"); !containsAll(got.stdout, []string{"failed calling webhook", "slipway provider list"}) {
-			return got.String()
-		}
-		return ""
-	})
-	m.mustKubectl("", "scale", "--namespace", "capa-system", "deployment/capa-controller-manager", "--replicas=1")
-	m.waitForMachines(sizes, version)
 }

@@ -77,9 +77,8 @@ func (h *Host) create(ctx context.Context) error {
 	if h.Jump != nil {
 		key = fmt.Sprintf("from=%q %s", h.Jump.Address, key)
 	}
-	_, err := docker(ctx, nil, slices.Concat([]string{"create", returnAfterReboot}, n.privileges, []string{
-		"--pull=never", "--tty", "--name", h.container(), "--hostname", h.Name, "--label", n.label(), "--network", h.subnet.name, "--ip", h.Address,
-		"--cgroupns=private", "--userns=host", "--tmpfs=/run", "--tmpfs=/tmp", "--volume=/var", "--env=container=docker", "--env=KEY=" + key,
+	_, err := docker(ctx, nil, slices.Concat([]string{"create", returnAfterReboot}, n.MachineFlags(), []string{
+		"--name", h.container(), "--hostname", h.Name, "--network", h.subnet.name, "--ip", h.Address, "--env=KEY=" + key,
 		"--env=NAMESERVER=" + n.address(gatewayByte), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
 		"--env=SYSTEM=" + strings.Join(h.System, " "), "--env=EQUIP=" + equipScript, h.System.image().String(), "/bin/sh", "-c", bootScript,
 	})...)

@@ -23,6 +23,9 @@ var server = debianimage.Image{Name: "host", Options: []string{
 
 var image = server.String()
 
+// EnsureImage builds the image of a host without a System, unless the engine has it. repository is the root of this repository.
+func EnsureImage(ctx context.Context, repository string) error { return server.Ensure(ctx, repository) }
+
 func docker(ctx context.Context, stdin io.Reader, arguments ...string) (string, error) {
 	return run(ctx, stdin, append([]string{"docker"}, arguments...)...)
 }

@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -55,14 +56,32 @@ func NewNetwork() *Network { return &Network{ID: "slipway-hosts-" + strings.ToLo
 
 // Create creates the network, and the key in a folder. repository is the root of this repository. Call Remove also after an error.
 func (n *Network) Create(ctx context.Context, repository, folder string) error {
-	n.repository = repository
-	if err := errors.Join(server.Ensure(ctx, repository), n.writeKey(folder)); err != nil {
-		return err
-	}
-	if err := n.inspectEngine(ctx); err != nil {
+	if err := n.prepare(ctx, repository, folder); err != nil {
 		return err
 	}
 	return n.create(ctx, n.ID, n.label())
+}
+
+// Join is Create for a network of the engine that exists, has the name ID, and is a /24 around an address.
+func (n *Network) Join(ctx context.Context, repository, folder string, address netip.Addr) error {
+	n.subnet = subnet{name: n.ID, prefix: netip.PrefixFrom(address, 24).Masked()}
+	return n.prepare(ctx, repository, folder)
+}
+
+func (n *Network) prepare(ctx context.Context, repository, folder string) error {
+	n.repository = repository
+	if err := errors.Join(EnsureImage(ctx, repository), n.writeKey(folder)); err != nil {
+		return err
+	}
+	return n.inspectEngine(ctx)
+}
+
+// MachineFlags returns the flags of docker run for a container that runs systemd and Pods, and that Remove removes.
+func (n *Network) MachineFlags() []string {
+	return slices.Concat(n.privileges, []string{
+		"--pull=never", "--tty", "--label", n.label(), "--cgroupns=private", "--userns=host",
+		"--tmpfs=/run", "--tmpfs=/tmp", "--volume=/var", "--env=container=docker",
+	})
 }
 
 // subnet is a network of the engine.

@@ -3,14 +3,8 @@
 package main
 
 import (
-	"context"
 	"maps"
 	"slices"
-	"time"
-
-	"k8s.io/apimachinery/pkg/types"
-
-	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
 var errNoBalancer = &apiError{"LoadBalancerNotFound", "there is no such load balancer"}
@@ -54,7 +48,7 @@ func (c *cloud) balancerActions() map[string]action {
 			return object{"LoadBalancers": found}
 		},
 		"DeleteLoadBalancer": func(r request) object {
-			c.fleet.CloseCluster(clusterOf(balancer(r).list("_tags"), "Key"), types.UID(r.text("LoadBalancerArn")))
+			_ = balancer(r)["_forwarder"].(*forwarder).listener.Close() // it is open
 			return c.balancers.deleter("LoadBalancerArn")(r)
 		},
 		"DescribeLoadBalancerAttributes": func(r request) object { return object{"Attributes": balancer(r)["_attributes"]} },
@@ -82,7 +76,7 @@ func (c *cloud) balancerActions() map[string]action {
 	return all
 }
 
-// createBalancer opens the API of a cluster on a loopback address, which is the balancer's DNS name.
+// createBalancer begins to forward at once, also without a listener.
 func (c *cloud) createBalancer(r request) object {
 	balancer := object{
 		"LoadBalancerName": r["Name"], "Scheme": r["Scheme"], "Type": r["Type"], "State": object{"Code": "active"}, "IpAddressType": "ipv4",
@@ -93,16 +87,30 @@ func (c *cloud) createBalancer(r request) object {
 		balancer["VpcId"] = c.subnets.get(id)["vpcId"]
 	}
 	created := c.addWithARN(&c.balancers, balancer)
-	uid := types.UID(balancer["LoadBalancerArn"].(string))
-	cluster := clusters.Cluster{
-		Key: clusterOf(balancer.list("_tags"), "Key"), UID: uid, Address: c.fleet.ProposeAddress(uid), Port: 6443,
-		PodCIDR: "192.168.0.0/16", ServiceCIDR: "10.96.0.0/12", DNSDomain: "cluster.local",
+	name := c.newID("nlb") + ".elb." + region + ".test"
+	address, err := c.site.newBalancerAddress(name)
+	if err == nil {
+		balancer["_forwarder"], err = forward(address, func() []string { return c.targetAddresses(balancer) })
 	}
-	balancer["DNSName"] = cluster.Address.String()
-	if err := c.fleet.OpenCluster(context.Background(), cluster, nil, time.Now()); err != nil {
+	if err != nil {
 		panic(err)
 	}
+	balancer["DNSName"] = name
 	return object{"LoadBalancers": created}
+}
+
+// targetAddresses takes the lock, because a forwarder calls it.
+func (c *cloud) targetAddresses(balancer object) (addresses []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, group := range c.targets.items {
+		for _, target := range group.list("_targets") {
+			if instance := c.instances.find(target["Id"].(string)); group["_balancer"] == balancer["LoadBalancerArn"] && instance != nil {
+				addresses = append(addresses, machineOf(instance).Address)
+			}
+		}
+	}
+	return addresses
 }
 
 func (c *cloud) targetActions() map[string]action {

@@ -3,7 +3,7 @@
 package main
 
 import (
-	"bytes"
+	"encoding/base64"
 	"fmt"
 	"hash/crc32"
 	"log"
@@ -11,16 +11,14 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"k8s.io/apimachinery/pkg/types"
-
-	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
-// bootStep is the time until an instance runs, and between its attempts to join.
-const bootStep = time.Second
+// maxUserData is the limit of EC2 in bytes.
+const maxUserData = 16 << 10
 
-var stateCodes = map[string]int{"pending": 0, "running": 16, "terminated": 48}
+var stateCodes = map[string]int{"pending": 0, "running": 16, "shutting-down": 32, "terminated": 48}
+
+func machineOf(instance object) machine { return instance["_machine"].(machine) }
 
 func setState(instance object, name string) {
 	instance["instanceState"] = object{"code": stateCodes[name], "name": name}
@@ -77,12 +75,11 @@ func securityGroups(r request) (all []object) {
 	return all
 }
 
-// describeImages has an image for each name. The provider's names contain the version of Kubernetes.
+// describeImages finds an image by the version of Kubernetes in the name that the provider asks for.
 func (c *cloud) describeImages(r request) object {
 	ids := r.texts("ImageId")
 	for _, filter := range r.objects("Filter") {
-		if filter.text("Name") == "name" {
-			name := filter.texts("Value")[0]
+		if name := filter.texts("Value")[0]; filter.text("Name") == "name" && c.imageNamed(name) != "" {
 			id := fmt.Sprintf("ami-%08x", crc32.ChecksumIEEE([]byte(name)))
 			c.images[id], ids = name, append(ids, id)
 		}
@@ -99,68 +96,75 @@ func (c *cloud) describeImages(r request) object {
 
 var versionInImage = regexp.MustCompile(`(\d+\.\d+\.\d+)-`)
 
-func (c *cloud) runInstance(r request) object {
-	version := versionInImage.FindStringSubmatch(c.images[r.text("ImageId")])
-	if version == nil {
-		panic(&apiError{"InvalidAMIID.NotFound", "image " + r.text("ImageId") + " does not exist"})
+// imageNamed returns the image of the container engine, or an empty string.
+func (c *cloud) imageNamed(name string) string {
+	if version := versionInImage.FindStringSubmatch(name); version != nil {
+		return c.site.images["v"+version[1]]
 	}
-	data, err := c.userData(r.text("UserData"))
-	if err != nil {
-		panic(&apiError{"InvalidUserData.Malformed", err.Error()})
+	return ""
+}
+
+// existingInstances leaves out instances that are terminated, or about to be.
+func (c *cloud) existingInstances() []object {
+	return slices.DeleteFunc(slices.Clone(c.instances.items), func(one object) bool { return stateOf(one) != "pending" && stateOf(one) != "running" })
+}
+
+func (c *cloud) runInstance(r request) object {
+	image := c.imageNamed(c.images[r.text("ImageId")])
+	switch {
+	case image == "":
+		panic(&apiError{"InvalidAMIID.NotFound", "image " + r.text("ImageId") + " does not exist"})
+	case base64.StdEncoding.DecodedLen(len(r.text("UserData"))) > maxUserData:
+		panic(&apiError{"InvalidParameterValue", fmt.Sprintf("User data is limited to %d bytes", maxUserData)})
+	case len(c.existingInstances()) >= c.quota:
+		panic(&apiError{"VcpuLimitExceeded", fmt.Sprintf("You have requested more vCPU capacity than your current vCPU limit of %d allows", 2*c.quota)})
 	}
 	placed := r.objects("NetworkInterface")[0]
 	subnet, id := c.subnets.get(placed.text("SubnetId")), c.newID("i")
-	ip := fmt.Sprintf("10.0.%d.%d", c.lastID/250%250, c.lastID%250+4)
+	ip := c.site.newInstanceAddress()
 	name := "ip-" + strings.ReplaceAll(ip, ".", "-") + ".ec2.internal"
 	network := c.interfaces.create(r, c.newID("eni"), object{
 		"subnetId": subnet["subnetId"], "vpcId": subnet["vpcId"], "privateIpAddress": ip, "privateDnsName": name, "status": "in-use", "groupSet": securityGroups(placed),
 		"attachment": object{"instanceId": id, "status": "attached"}, "_instance": id,
 	})
-	machine := clusters.Machine{Name: name, UID: types.UID(id), ProviderID: fmt.Sprintf("aws:///%s/%s", subnet["availabilityZone"], id), Version: "v" + version[1], Address: ip}
+	started := machine{ID: id, Zone: subnet["availabilityZone"].(string), Address: ip, name: name, image: image, userData: r.text("UserData")}
 	instance := c.instances.create(r, id, object{
 		"imageId": r["ImageId"], "instanceType": r["InstanceType"], "keyName": r["KeyName"], "privateDnsName": name, "privateIpAddress": ip, "subnetId": subnet["subnetId"],
 		"vpcId": subnet["vpcId"], "placement": object{"availabilityZone": subnet["availabilityZone"], "tenancy": "default"}, "groupSet": securityGroups(placed),
-		"networkInterfaceSet": []object{network}, "launchTime": time.Now().UTC().Format(time.RFC3339), "_machine": machine,
+		"networkInterfaceSet": []object{network}, "launchTime": time.Now().UTC().Format(time.RFC3339), "_machine": started,
 	})
 	setState(instance, "pending")
-	go c.boot(instance, machine, data)
+	c.changeContainer(instance, "running", c.site.startCommand(started)...)
 	return object{"ownerId": account, "instancesSet": []object{instance}}
 }
 
-// boot retries, as kubeadm does, until the instance has joined or is terminated.
-func (c *cloud) boot(instance object, machine clusters.Machine, data []byte) {
-	components := []clusters.Component{clusters.VM, clusters.Node}
-	if bytes.Contains(data, []byte("ca.key")) {
-		components = append(components, clusters.Etcd, clusters.APIServer)
-	}
-	for done := false; !done; {
-		time.Sleep(bootStep)
-		c.mu.Lock()
-		if done = stateOf(instance) == "terminated"; !done {
-			setState(instance, "running")
-			err := c.fleet.StartComponents(clusterOf(instance.list("tagSet"), "key"), machine, components, data, time.Now())
-			log.Printf("instance %s boots: error %v", machine.UID, err)
-			done = err == nil
-		}
-		c.mu.Unlock()
-	}
-}
-
 func (c *cloud) terminate(instance object) {
-	setState(instance, "terminated")
-	machine := instance["_machine"].(clusters.Machine)
-	if err := c.fleet.StopMachine(clusterOf(instance.list("tagSet"), "key"), machine.Name, machine.UID, time.Now()); err != nil {
-		log.Printf("stop instance %s: %v", machine.UID, err)
+	if stateOf(instance) == "terminated" {
+		return
 	}
+	setState(instance, "shutting-down")
 	c.interfaces.items = slices.DeleteFunc(c.interfaces.items, func(item object) bool { return item["_instance"] == instance["instanceId"] })
+	c.changeContainer(instance, "terminated", "docker", "rm", "--force", "--volumes", machineOf(instance).container())
 }
 
-// clusterOf finds the cluster in the tags of a resource.
-func clusterOf(tags []object, keyField string) types.NamespacedName {
-	for _, tag := range tags {
-		if name, found := strings.CutPrefix(fmt.Sprint(tag[keyField]), "sigs.k8s.io/cluster-api-provider-aws/cluster/"); found {
-			return types.NamespacedName{Namespace: "aws", Name: name}
+// changeContainer runs a command after the earlier ones of the instance, and then gives it a state unless it has got another meanwhile.
+func (c *cloud) changeContainer(instance object, state string, argv ...string) {
+	earlier, _ := instance["_changed"].(chan struct{})
+	done, before := make(chan struct{}), stateOf(instance)
+	instance["_changed"] = done
+	go func() {
+		defer close(done)
+		if earlier != nil {
+			<-earlier
 		}
-	}
-	return types.NamespacedName{}
+		if err := command(argv...); err != nil {
+			log.Print(err)
+			return
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if stateOf(instance) == before {
+			setState(instance, state)
+		}
+	}()
 }

@@ -1,27 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command simulator answers the requests of the AWS provider on loopback: EC2, network load balancers and Secrets Manager.
-// Its instances are machines in memory, which carry out the kubeadm steps in their user data.
+// Command simulator answers the requests of the AWS provider: EC2, network load balancers and Secrets Manager. Each instance is a
+// container, in which cloud-init runs the user data, and each load balancer forwards to its healthy instances. The simulator runs in
+// a container of the same network, whose addresses and /etc/hosts it changes. It ignores security groups, routes and IAM.
 //
-// GET /resources lists the resources that exist, one on each line. POST /terminate?id=ID ends an instance.
+//	simulator -address ADDRESS -image VERSION=IMAGE... -- FLAGS OF DOCKER RUN
+//
+// Tests use further paths:
+//
+//	GET /resources            lists the resources that exist, one on each line
+//	GET /instances            returns the instances by their DNS names, for the stand-in of the cloud controller
+//	POST /terminate?id=ID     ends an instance
+//	POST /quota?instances=N   limits the number of instances
 package main
 
 import (
+	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"log"
 	"maps"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
 const (
-	address         = "127.0.0.1:4566"
+	port = 4566
+	// accessKey is the only valid one. Signatures are not verified.
+	accessKey       = "AKIASIMULATED"
 	account, region = "000000000000", "us-east-1"
 	// Versions of the APIs of classic and of network load balancers.
 	classicBalancers, networkBalancers = "2012-06-01", "2015-12-01"
@@ -31,9 +42,11 @@ var zones = []string{"us-east-1a", "us-east-1b", "us-east-1c"}
 
 // cloud is one account in one region.
 type cloud struct {
-	mu      sync.Mutex
-	lastID  int
-	fleet   *clusters.Server
+	mu     sync.Mutex
+	lastID int
+	site   *site
+	// quota limits the number of instances.
+	quota   int
 	secrets map[string][]byte
 	// images has the names of images by their IDs.
 	images map[string]string
@@ -42,9 +55,9 @@ type cloud struct {
 	balancers, targets, listeners                                                   collection
 }
 
-func newCloud(fleet *clusters.Server) *cloud {
+func newCloud(site *site) *cloud {
 	return &cloud{
-		fleet: fleet, images: map[string]string{}, secrets: map[string][]byte{},
+		site: site, quota: 16, images: map[string]string{}, secrets: map[string][]byte{},
 		vpcs:       collection{kind: "vpc", idField: "vpcId", listField: "vpcSet", notFound: "InvalidVpcID.NotFound"},
 		subnets:    collection{kind: "subnet", idField: "subnetId", listField: "subnetSet", notFound: "InvalidSubnetID.NotFound"},
 		gateways:   collection{kind: "internet-gateway", idField: "internetGatewayId", listField: "internetGatewaySet", notFound: "InvalidInternetGatewayID.NotFound"},
@@ -91,13 +104,27 @@ func (c *cloud) serveAPI(w http.ResponseWriter, r *http.Request) {
 	case networkBalancers:
 		actions = c.balancerActions()
 	}
-	fields, err := run(actions[name], parseRequest(r.Form))
+	balancer := version == classicBalancers || version == networkBalancers
+	var fields object
+	var err *apiError
+	switch {
+	case hasValidKey(r):
+		fields, err = run(actions[name], parseRequest(r.Form))
+	case balancer:
+		err = &apiError{"InvalidClientTokenId", "The security token included in the request is invalid."}
+	default:
+		err = &apiError{"AuthFailure", "AWS was not able to validate the provided access credentials"}
+	}
 	if err != nil {
 		log.Printf("%s: %v", name, err)
 	} else if !strings.HasPrefix(name, "Describe") {
 		log.Print(name)
 	}
-	writeXML(w, name, version == classicBalancers || version == networkBalancers, fields, err)
+	writeXML(w, name, balancer, fields, err)
+}
+
+func hasValidKey(r *http.Request) bool {
+	return strings.Contains(r.Header.Get("Authorization"), "Credential="+accessKey+"/")
 }
 
 func run(a action, r request) (fields object, err *apiError) {
@@ -139,14 +166,42 @@ func (c *cloud) serveTerminate(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func main() {
-	fleet, err := clusters.NewServer()
-	if err != nil {
-		log.Fatal(err)
+func (c *cloud) serveInstances(w http.ResponseWriter, _ *http.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	machines := map[string]machine{}
+	for _, instance := range c.existingInstances() {
+		machines[machineOf(instance).name] = machineOf(instance)
 	}
-	c, mux := newCloud(fleet), http.NewServeMux()
+	_ = json.NewEncoder(w).Encode(machines) // the client reports a broken answer
+}
+
+func (c *cloud) serveQuota(w http.ResponseWriter, r *http.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, err := fmt.Sscan(r.FormValue("instances"), &c.quota); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	}
+}
+
+func main() {
+	s := &site{images: map[string]string{}}
+	flag.TextVar(&s.address, "address", netip.Addr{}, "the IPv4 address of this container")
+	flag.Func("image", "a machine image, as VERSION=IMAGE", func(value string) error {
+		version, image, _ := strings.Cut(value, "=")
+		s.images[version] = image
+		return nil
+	})
+	flag.Parse()
+	if !s.address.Is4() {
+		log.Fatal("-address is missing")
+	}
+	s.flags = flag.Args()
+	c, mux := newCloud(s), http.NewServeMux()
 	mux.HandleFunc("/", c.serveAPI)
 	mux.HandleFunc("GET /resources", c.serveResources)
+	mux.HandleFunc("GET /instances", c.serveInstances)
 	mux.HandleFunc("POST /terminate", c.serveTerminate)
-	log.Fatal((&http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: time.Minute}).ListenAndServe())
+	mux.HandleFunc("POST /quota", c.serveQuota)
+	log.Fatal((&http.Server{Addr: netip.AddrPortFrom(s.address, port).String(), Handler: mux, ReadHeaderTimeout: time.Minute}).ListenAndServe())
 }

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/registry"
+	containerv1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/static"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+
+	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/test/testcharts"
+	"github.com/slipway-project/slipway/test/testhosts"
+)
+
+const (
+	validAWSCredentials = "[default]\naws_access_key_id = AKIASIMULATED\naws_secret_access_key = " + awsSecret + "\nregion = us-east-1\n"
+	// awsSecret must appear in no output and no log.
+	awsSecret = "wJalrXUtnFEMI/simulated"
+	// linkLocal has the metadata addresses of clouds.
+	linkLocal = "169.254.0.0/16"
+)
+
+// cloudControllerChart runs the program that the simulator's instances have, on the control plane before its Nodes are initialized.
+const cloudControllerChart = `apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: cloud-controller}
+spec:
+  selector: {matchLabels: {app: cloud-controller}}
+  template:
+    metadata: {labels: {app: cloud-controller}}
+    spec:
+      serviceAccountName: cloud-controller
+      hostNetwork: true
+      nodeSelector: {node-role.kubernetes.io/control-plane: ""}
+      tolerations: [{operator: Exists}]
+      containers:
+      - name: controller
+        image: slipway.dev/busybox:v1
+        command: [/controller, %q]
+        securityContext: {runAsUser: 0}
+        volumeMounts: [{name: program, mountPath: /controller}]
+      volumes: [{name: program, hostPath: {path: /cloudcontroller}}]
+---
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: cloud-controller}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: cloud-controller}
+rules: [{apiGroups: [""], resources: [nodes, nodes/status], verbs: [list, update, delete]}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: cloud-controller}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cloud-controller}
+subjects: [{kind: ServiceAccount, name: cloud-controller, namespace: kube-system}]
+`
+
+// awsAccount is all that stands in for AWS and the internet in the container of test/aws/run.
+type awsAccount struct {
+	t *testing.T
+	// release is the folder with the provider's files, and work that with the programs.
+	release, work string
+	// address is that of this container.
+	address netip.Addr
+	network *testhosts.Network
+}
+
+// startAWSAccount starts the simulator with machine images of some versions, and publishes the provider.
+func startAWSAccount(t *testing.T, release string, versions ...string) *awsAccount {
+	requireNoDefaultRoute(t)
+	a := &awsAccount{t: t, release: release, work: filepath.Join(release, "..", "..")}
+	// The container, its network and the machine images have one name.
+	own, err := os.Hostname()
+	a.must(err)
+	addresses, err := net.DefaultResolver.LookupNetIP(t.Context(), "ip4", own)
+	a.must(err)
+	a.address, a.network = addresses[0].Unmap(), &testhosts.Network{ID: own}
+	a.must(a.network.Join(t.Context(), repoRoot, t.TempDir(), a.address))
+
+	// This container is the router of all others, and has no route onwards. The rule only counts.
+	a.iptables("--append", "PREROUTING", "--destination", linkLocal, "--jump", "DROP")
+	a.startSimulator(versions)
+	a.publishProvider()
+	return a
+}
+
+func (a *awsAccount) must(err error) {
+	a.t.Helper()
+	if err != nil {
+		a.t.Fatal(err)
+	}
+}
+
+// requireNoDefaultRoute ends the test before the provider starts, if that could reach a real cloud.
+func requireNoDefaultRoute(t *testing.T) {
+	t.Helper()
+	routes, err := os.ReadFile("/proc/net/route")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(routes)) {
+		if fields := strings.Fields(line); len(fields) > 1 && fields[1] == "00000000" {
+			t.Fatalf("this process has a default route: %s", line)
+		}
+	}
+}
+
+func (a *awsAccount) iptables(arguments ...string) string {
+	output, err := exec.Command("iptables", append([]string{"--table", "mangle"}, arguments...)...).CombinedOutput()
+	if err != nil {
+		a.t.Fatalf("iptables: %v: %s", err, output)
+	}
+	return string(output)
+}
+
+func (a *awsAccount) expectNoMetadataRequests(t *testing.T) {
+	if rules := a.iptables("--list-rules", "PREROUTING", "--verbose"); !strings.Contains(rules, linkLocal+" -c 0 0 ") {
+		t.Errorf("a machine has sent packets to a metadata address:\n%s", rules)
+	}
+}
+
+func (a *awsAccount) url() string { return fmt.Sprintf("http://%s:4566", a.address) }
+
+func (a *awsAccount) startSimulator(versions []string) {
+	output, err := os.Create(filepath.Join(a.t.TempDir(), "simulator.log"))
+	a.must(err)
+	defer output.Close()
+	arguments := []string{"-address", a.address.String()}
+	for _, version := range versions {
+		arguments = append(arguments, "-image", fmt.Sprintf("%s=localhost/%s:%[1]s", version, a.network.ID))
+	}
+	simulator := exec.Command(filepath.Join(a.work, "simulator"), slices.Concat(arguments, []string{"--"}, a.network.MachineFlags(), []string{
+		"--network=" + a.network.ID, "--dns=127.0.0.1", "--volume=" + filepath.Join(repoRoot, "test/aws/machine") + ":/machine:ro",
+		"--volume=" + filepath.Join(a.work, "cloudcontroller") + ":/cloudcontroller:ro",
+	})...)
+	simulator.Stderr = output
+	a.must(simulator.Start())
+	a.t.Cleanup(func() {
+		_ = simulator.Process.Kill()
+		_ = simulator.Wait()
+		if a.t.Failed() {
+			logf(a.t, "simulator:\n%s", tail(output.Name(), 20))
+			a.logInstances()
+		}
+	})
+}
+
+func (a *awsAccount) instances() []string {
+	output, err := exec.Command("docker", "ps", "--all", "--format={{.Names}}", "--filter=name=^"+a.network.ID+"-i-").Output()
+	a.must(err)
+	return strings.Fields(string(output))
+}
+
+func (a *awsAccount) logInstances() {
+	for _, container := range a.instances() {
+		output, err := exec.Command("docker", "exec", container, "sh", "-c",
+			"hostname; tail -n 15 /var/log/cloud-init-output.log; journalctl --lines=8 --unit=kubelet | cut -c 1-300").CombinedOutput()
+		logf(a.t, "%s: %v\n%s", container, err, output)
+	}
+}
+
+// request calls one of the simulator's paths for tests.
+func (a *awsAccount) request(method, path string) string {
+	a.t.Helper()
+	request, err := http.NewRequestWithContext(a.t.Context(), method, a.url()+path, nil)
+	a.must(err)
+	response, err := http.DefaultClient.Do(request)
+	a.must(err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		a.t.Fatalf("%s %s: %s, %v", method, path, response.Status, err)
+	}
+	return string(body)
+}
+
+// publishProvider pushes the provider's image to a registry on loopback, and points clusterctl.yaml to it and to the release.
+func (a *awsAccount) publishProvider() {
+	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0)), registry.WithBlobHandler(registry.NewDiskBlobHandler(a.t.TempDir()))))
+	a.t.Cleanup(server.Close)
+	repository, tag := server.Listener.Addr().String()+"/providers", filepath.Base(a.release)
+
+	program, err := os.ReadFile(filepath.Join(a.work, "manager"))
+	a.must(err)
+	var layer bytes.Buffer
+	files := tar.NewWriter(&layer)
+	a.must(files.WriteHeader(&tar.Header{Name: "manager", Mode: 0o755, Size: int64(len(program))}))
+	_, err = files.Write(program)
+	a.must(errors.Join(err, files.Close()))
+	image, err := mutate.ConfigFile(empty.Image, &containerv1.ConfigFile{
+		OS: "linux", Architecture: runtime.GOARCH, Config: containerv1.Config{Entrypoint: []string{"/manager"}}, RootFS: containerv1.RootFS{Type: "layers"},
+	})
+	a.must(err)
+	image, err = mutate.AppendLayers(image, static.NewLayer(layer.Bytes(), types.DockerUncompressedLayer))
+	a.must(err)
+	reference, err := name.ParseReference(repository + "/cluster-api-aws-controller:" + tag)
+	a.must(err)
+	a.must(remote.Write(reference, image))
+
+	folder := filepath.Join(a.t.TempDir(), "cluster-api")
+	a.t.Setenv("XDG_CONFIG_HOME", filepath.Dir(folder))
+	a.must(os.Mkdir(folder, 0o700))
+	a.must(os.WriteFile(filepath.Join(folder, "clusterctl.yaml"), fmt.Appendf(nil,
+		"providers: [{name: aws, type: InfrastructureProvider, url: %q}]\nimages: {all: {repository: %q, tag: %q}}\n",
+		filepath.Join(a.release, "infrastructure-components.yaml"), repository, tag), 0o600))
+}
+
+// endpointFlags are the flags of slipway provider install that lead the provider to the simulator. Some of its clients follow only
+// the argument, and others only the variable.
+func (a *awsAccount) endpointFlags() string {
+	var endpoints []string
+	for _, service := range []string{"ec2", "elasticloadbalancing", "tagging", "secretsmanager", "ssm", "sts", "s3", "sqs", "events", "eks"} {
+		endpoints = append(endpoints, service+"="+a.url())
+	}
+	return "--arg=--service-endpoints=us-east-1:" + strings.Join(endpoints, ",") + " --env AWS_ENDPOINT_URL=" + a.url() + " --env AWS_EC2_METADATA_DISABLED=true"
+}
+
+// chartSource publishes a manifest as a chart in a registry on loopback, and returns its fields in a HelmChartProxy.
+func (a *awsAccount) chartSource(manifest string) string {
+	repository := testcharts.Serve(a.t, testcharts.Options{})
+	repository.Add(testcharts.Chart{"Chart.yaml": "apiVersion: v2\nname: " + testcharts.Name + "\nversion: 1.0.0\n", "templates/all.yaml": manifest})
+	return fmt.Sprintf("repoURL: %s\n  plainHTTP: true\n  chartName: %s\n  version: 1.0.0\n", repository.OCI, testcharts.Name)
+}
+
+// standInCharts replaces the sources of the page's two charts.
+func (a *awsAccount) standInCharts(page string) string {
+	sources := []string{a.chartSource(fmt.Sprintf(cloudControllerChart, a.url())), a.chartSource(network.Manifest())}
+	return regexp.MustCompile(`repoURL: .*\n +chartName: .*\n +version: .*\n`).ReplaceAllStringFunc(page, func(string) string {
+		next := sources[0]
+		sources = sources[1:]
+		return next
+	})
+}

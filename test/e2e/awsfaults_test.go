@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+// createSmallCluster creates one control plane, without the labels that select the page's charts.
+func (s *awsSite) createSmallCluster(name, at string) {
+	s.t.Helper()
+	s.mustSlipway("create", "cluster", name, "--provider", "aws", "--kubernetes-version", at, "--set", "AWS_REGION=us-east-1", "--set", "AWS_SSH_KEY_NAME=default",
+		"--set", "AWS_CONTROL_PLANE_MACHINE_TYPE=t3.large", "--set", "AWS_NODE_MACHINE_TYPE=t3.large", "--label", "ccm=none", "--label", "csi=none")
+}
+
+func (s *awsSite) setCredentials(credentials string) {
+	s.t.Helper()
+	variable := "AWS_B64ENCODED_CREDENTIALS=" + base64.StdEncoding.EncodeToString([]byte(credentials))
+	if got := s.run([]string{variable}, "", slipwayPath, "provider", "upgrade", "aws:"+filepath.Base(s.account.release)); got.exitCode != 0 {
+		s.t.Fatalf("provider upgrade: %s", got)
+	}
+}
+
+func (s *awsSite) expectWhy(cluster string, parts ...string) {
+	s.t.Helper()
+	var got result
+	eventually(s.t, creationTimeout, fmt.Sprintf("why names %q", parts), func() string {
+		got = s.slipway("why", "cluster", cluster)
+		if !containsAll(got.stdout, parts) {
+			return got.String()
+		}
+		return ""
+	})
+	logf(s.t, "%s", got.stdout)
+	if showsAWSCredentials(got.String()) {
+		s.t.Error("why shows the credentials")
+	}
+}
+
+// testCausesOfFailures gives a cluster all common faults, and removes each as slipway why advises.
+func (s *awsSite) testCausesOfFailures(*testing.T) {
+	s.setCredentials(strings.Replace(validAWSCredentials, "AKIASIMULATED", "AKIAMISTYPED", 1))
+	s.account.request(http.MethodPost, "/quota?instances=0")
+	s.createSmallCluster("first", s.from)
+	s.expectWhy("first", "AuthFailure", "credentials", "slipway provider upgrade")
+	s.setCredentials(validAWSCredentials)
+
+	s.createSmallCluster("imageless", "v1.35.0")
+	s.expectWhy("first", "VcpuLimitExceeded", "quota")
+	s.account.request(http.MethodPost, "/quota?instances=16")
+	s.expectWhy("imageless", "found no AMIs", "machine image")
+	s.mustSlipway("delete", "cluster", "imageless", "--wait")
+
+	s.expectWhy("first", "cloud controller", "chart")
+	s.mustKubectl("", "label", "cluster", "first", "--overwrite", "ccm=chart")
+	s.mustKubectl("", "wait", "machines", "--all", "--for=jsonpath={.status.nodeRef.name}", "--timeout=3m")
+	s.expectWhy("first", "Pod network", "chart")
+	s.mustKubectl("", "label", "cluster", "first", "network=chart")
+	s.waitForMachines(map[string]int{"first": 1}, s.from)
+	s.mustSlipway("delete", "cluster", "first", "--wait")
+}
+
+func (s *awsSite) firstWorker() clusterv1.Machine {
+	return slices.DeleteFunc(s.machinesOf("demo"), isControlPlaneMachine)[0]
+}
+
+// terminate ends an instance as its owner does in the console of EC2.
+func (s *awsSite) terminate(machine clusterv1.Machine) {
+	s.account.request(http.MethodPost, "/terminate?id="+path.Base(machine.Spec.ProviderID))
+}
+
+// testTerminatedInstance touches no object.
+func (s *awsSite) testTerminatedInstance(*testing.T) {
+	victim := s.firstWorker()
+	s.terminate(victim)
+	s.mustKubectl("", "wait", "--for=delete", "machine/"+victim.Name, "--timeout=5m")
+	s.waitForMachines(map[string]int{"demo": 4}, s.from)
+}
+
+// testTerminalFailure checks that the provider's report of a terminated instance reaches the Machine.
+func (s *awsSite) testTerminalFailure(t *testing.T) {
+	victim := s.firstWorker()
+	s.mustKubectl("", "annotate", "machine", victim.Name, clusterv1.MachineSkipRemediationAnnotation+"=")
+	s.terminate(victim)
+	// Without an event, the provider notices it only at its next resync.
+	s.mustKubectl("", "annotate", "awsmachine", victim.Spec.InfrastructureRef.Name, "test/changed=true")
+	s.expectCondition("Machine", keyOf(victim.Name), "InfrastructureReady=False", "TerminalFailure")
+	expectParts(t, s.slipway("why", "machine/"+victim.Name).stdout, "UpdateError", "kubectl delete machine.cluster.x-k8s.io "+victim.Name)
+	if got := s.kubectl("", "get", "machines.v1beta1.cluster.x-k8s.io", victim.Name, "-o", "jsonpath={.status.failureReason}"); got.stdout != "UpdateError" {
+		t.Errorf("failureReason: %s", got)
+	}
+}
+
+// testScalingWithoutProvider adds workers while the provider does not run. Only its own cluster waits, and reports the cause.
+func (s *awsSite) testScalingWithoutProvider(*testing.T) {
+	s.mustSlipway("create", "cluster", "memory", "--provider", "memory", "--kubernetes-version", version, "--workers", "1", "--wait")
+	s.mustKubectl("", "scale", "--namespace", "capa-system", "deployment/capa-controller-manager", "--replicas=0")
+	s.mustKubectl("", "wait", "--namespace", "capa-system", "deployment/capa-controller-manager", "--for=condition=Available=false")
+	s.mustKubectl("", "scale", "machinedeployment/demo-md-0", "machinedeployment/memory-workers", "--replicas=2")
+	s.waitForMachines(map[string]int{"memory": 3}, version)
+	s.expectWhy("demo", "failed calling webhook", "slipway provider list")
+	s.mustKubectl("", "scale", "--namespace", "capa-system", "deployment/capa-controller-manager", "--replicas=1")
+	s.waitForMachines(map[string]int{"demo": 5}, version)
+	s.mustSlipway("delete", "cluster", "memory", "--wait")
+}
