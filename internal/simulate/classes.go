@@ -183,12 +183,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	simulator.addWindows(&forecast, policies)
 	forecast.warnOfMissingValues()
 	forecast.Notes = simulator.extensionNotes(options.DryRuns)
-	for i := range forecast.Rollouts {
-		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
-		if warning := forecast.Rollouts[i].Warning; warning != "" {
-			forecast.Warnings = append(forecast.Warnings, warning)
-		}
-	}
+	forecast.finishRollouts()
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.rest.Losses = append(simulator.workerLosses(simulator.machineObjects()), forecast.rest.Losses...)
 	forecast.rest.addSettings(ctx, options)
@@ -199,6 +194,16 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	forecast.Changes = append(forecast.Changes, forecast.rest.Changes...)
 	err = simulator.forecastCharts(ctx, options, clusters, &forecast.rest)
 	return forecast, err
+}
+
+// finishRollouts ends each rollout at the first Cluster that refuses the change, and collects their warnings.
+func (f *ClassForecast) finishRollouts() {
+	for i := range f.Rollouts {
+		f.Rollouts[i].stopAtRefusal(f.Effects)
+		if warning := f.Rollouts[i].Warning; warning != "" {
+			f.Warnings = append(f.Warnings, warning)
+		}
+	}
 }
 
 // namespacesWith returns the namespaces of some objects, of the applied settings, and of the deletions.
