@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -39,7 +40,7 @@ func nodeStateUnknown(machine *clusterv1.Machine) bool {
 		return true
 	}
 	node := conditions.Find(machine.Status.Conditions, clusterv1.NodeHealthyCondition)
-	return machine.Spec.ProviderID != "" && (node == nil || node.Reason != clusterv1.NodeDoesNotExistReason)
+	return machine.Spec.ProviderID != "" && (node == nil || node.Reason != clusterv1.NodeDoesNotExistReason && len(nodestart.WaitsIn(node.Message)) == 0)
 }
 
 // waitForMachine needs a recheck, because it also depends on Secrets, which are not watched.

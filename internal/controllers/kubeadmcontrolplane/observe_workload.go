@@ -96,6 +96,8 @@ func observeEtcd(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	if nodes := nodeNames(withHosts); !hasExternalEtcd(s.ControlPlane) && len(nodes) > 0 {
 		view, err := reader.Workloads().Etcd(ctx, client.ObjectKeyFromObject(s.Cluster), nodes)
 		s.Etcd = plan.Observed(view, err, reader.Now())
+	} else if len(nodeNames(s.Machines)) == 0 {
+		s.Etcd.Err = "no Machine of the control plane has found its Node yet"
 	}
 }
 

@@ -173,7 +173,8 @@ func watchedClusterFields(object client.Object) string {
 		addons.Selected(cluster, addons.Storage), effective.Of(cluster).RunPodsWithoutWorkers)
 }
 
-// machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.
+// machinesOfNode returns the Machine of a Node, the Machines that may own one without a provider ID, or all Machines of the cluster if its
+// connection changed.
 func machinesOfNode(ctx context.Context, reader engine.Reader, event engine.WorkloadEvent) []engine.Key {
 	return listMachineKeys(ctx, reader, event.Cluster.Namespace, func(m *clusterv1.Machine) bool {
 		if m.Spec.ClusterName != event.Cluster.Name {
@@ -182,7 +183,10 @@ func machinesOfNode(ctx context.Context, reader engine.Reader, event engine.Work
 		if event.Node == nil || m.Status.NodeRef.Name == event.Node.Name {
 			return true
 		}
-		return m.Spec.ProviderID != "" && m.Spec.ProviderID == event.Node.Spec.ProviderID
+		if event.Node.Spec.ProviderID == "" {
+			return followsStart(m) && !m.Status.NodeRef.IsDefined() && m.Spec.ProviderID != ""
+		}
+		return m.Spec.ProviderID == event.Node.Spec.ProviderID
 	}, indexes.ForCluster(event.Cluster.Name))
 }
 

@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
@@ -35,6 +36,8 @@ type Snapshot struct {
 	// Node is found by the Machine's provider ID, or by name if a deleted infrastructure object took the ID
 	// with it. It is nil without an error if it does not exist or no provider ID is known yet.
 	Node plan.Known[*corev1.Node]
+	// Start is nil unless a Node that is or may be the Machine's lacks a cloud controller or a Pod network.
+	Start *nodestart.Start
 	// Connection is the state of the connection to the workload cluster.
 	Connection Connection
 	// ControlPlane is set only while the Machine is being deleted and its Cluster is not.

@@ -46,6 +46,7 @@ func observeNode(ctx context.Context, reader engine.Reader, snapshot *Snapshot) 
 		snapshot.Node = nodeByName(ctx, reader, nodes, snapshot.Machine)
 	} else {
 		snapshot.Node = nodeByProviderID(ctx, reader, nodes, id)
+		snapshot.Start = observeStart(ctx, nodes, *snapshot)
 	}
 	if wasRestored(snapshot.Cluster) && (machines.Deleting(snapshot.Machine) || drainsForUpdate(snapshot.Machine)) && !byName && snapshot.Node.OK() {
 		node, err := liveNode(ctx, workloads, *snapshot, id)

@@ -45,7 +45,7 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineStatus] {
 		// Only a deletion reports its outcome in the status.
 		shown = status(s, decided.Outcome)
 	}
-	decided.Recheck = plan.Earliest(decided.Recheck, availableAt(s, shown), connectionDownAt(s))
+	decided.Recheck = plan.Earliest(decided.Recheck, availableAt(s, shown), connectionDownAt(s), startRecheck(s))
 	if s.Rollout != nil {
 		decided.Recheck = plan.Earliest(decided.Recheck, s.Rollout.After)
 	}

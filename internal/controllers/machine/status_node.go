@@ -60,14 +60,16 @@ func connectionDownAt(s state) time.Time {
 // nodeConditions returns NodeReady and NodeHealthy.
 func nodeConditions(s state) (ready, healthy metav1.Condition) {
 	if node := s.Node.Value; s.Node.OK() && node != nil {
-		return nodeReadyCondition(node), nodeHealthyCondition(node)
+		return nodeReadyCondition(node), withStart(s, nodeHealthyCondition(node))
 	}
 	if keepsLastNodeConditions(s) {
 		return *conditions.Find(s.Machine.Status.Conditions, clusterv1.NodeReadyCondition), *conditions.Find(s.Machine.Status.Conditions, clusterv1.NodeHealthyCondition)
 	}
 	status, reason, message := nodeMissingReason(s)
-	return metav1.Condition{Type: clusterv1.NodeReadyCondition, Status: status, Reason: reason, Message: message},
-		metav1.Condition{Type: clusterv1.NodeHealthyCondition, Status: status, Reason: reason, Message: message}
+	ready = withStart(s, metav1.Condition{Type: clusterv1.NodeReadyCondition, Status: status, Reason: reason, Message: message})
+	healthy = ready
+	healthy.Type = clusterv1.NodeHealthyCondition
+	return ready, healthy
 }
 
 // nodeMissingReason explains why there is no Node to report on.

@@ -159,7 +159,7 @@ func Worst(pods []corev1.Pod, findNode func(string) *corev1.Node) (worst Trouble
 		if ready.Status == corev1.ConditionTrue && pod.DeletionTimestamp == nil || pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
 			continue
 		}
-		found := Trouble{Pod: pod.Name, Node: pod.Spec.NodeName, Cause: causeOf(pod)}
+		found := Trouble{Pod: pod.Name, Node: pod.Spec.NodeName, Cause: CauseOf(pod)}
 		found.Since = latest(ready.LastTransitionTime.Time, podCondition(pod, corev1.PodScheduled).LastTransitionTime.Time)
 		for _, container := range pod.Status.ContainerStatuses {
 			if running := container.State.Running; running != nil && container.RestartCount == 0 {
@@ -211,17 +211,18 @@ func podCondition(pod *corev1.Pod, conditionType corev1.PodConditionType) corev1
 
 // Beginnings of causes that callers distinguish.
 const (
-	ProbeFails   = "it runs, but its readiness probe fails"
-	ImageMissing = "the node cannot get the image"
+	ProbeFails    = "it runs, but its readiness probe fails"
+	ImageMissing  = "the node cannot get the image"
+	Unschedulable = "it fits on no node: "
 )
 
-// causeOf gives an attempt and the back-off after it the same text, because each new text costs a write.
-func causeOf(pod *corev1.Pod) string {
+// CauseOf gives an attempt and the back-off after it the same text, because each new text costs a write.
+func CauseOf(pod *corev1.Pod) string {
 	if pod.DeletionTimestamp != nil {
 		return ""
 	}
 	if scheduled := podCondition(pod, corev1.PodScheduled); scheduled.Status == corev1.ConditionFalse {
-		return "it fits on no node: " + Excerpt(scheduled.Message)
+		return Unschedulable + Excerpt(scheduled.Message)
 	}
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		waiting := ptr.Deref(container.State.Waiting, corev1.ContainerStateWaiting{})
