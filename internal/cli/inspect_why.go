@@ -15,9 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/inspection/providerinfo"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -91,6 +93,12 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 		return remedy.Explanation{}, err
 	}
 	tree.StartControllers = t.startControllers(ctx, m, flags)
+	tree.Provider = providerinfo.Read(ctx, m.client, tree, func(provider string) string {
+		if state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig)); local {
+			return datadir.Dir(state.Home).LogPath(provider)
+		}
+		return ""
+	})
 	related, err := listAll(ctx, m.client, diagnosis.RelatedKinds(kind), namespace)
 	if err != nil {
 		return remedy.Explanation{}, err

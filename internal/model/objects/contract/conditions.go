@@ -55,6 +55,7 @@ func (o *Object) conditionAt(path []string, conditionType string) (condition *me
 		}
 		switch read.Status {
 		case metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionUnknown:
+			read.Message = CleanMessage(read.Message)
 			return &read, ""
 		default:
 			return nil, fmt.Sprintf("condition %s has status %q; it must be True, False or Unknown", conditionType, read.Status)
@@ -101,7 +102,7 @@ func (o *Object) Failure() *Failure {
 		return nil
 	}
 	reason = cmp.Or(truncate(reason, maxReasonLength), "UnknownError")
-	return &Failure{Reason: reason, Message: cmp.Or(truncate(message, maxFailureLength), reason)}
+	return &Failure{Reason: reason, Message: cmp.Or(truncate(CleanMessage(message), maxFailureLength), reason)}
 }
 
 func truncate(text string, limit int) string {

@@ -48,6 +48,8 @@ type Tree struct {
 	BlockedEvents []eventsv1.Event
 	// FailureEvents report failed actions.
 	FailureEvents []eventsv1.Event
+	// ProviderEvents are the other warnings.
+	ProviderEvents []eventsv1.Event
 	// Policies select the Cluster, and Window is their verdict at the time of New. Both are empty without the right to list them.
 	Policies []maintenancev1.MaintenancePolicy
 	Window   windows.Gate
@@ -58,6 +60,16 @@ type Tree struct {
 	Others []*contract.Object
 	// StartControllers is set by a caller that finds no running controllers. It is the command that starts them, or shows their failure.
 	StartControllers string
+	// Provider is set by a caller that can read it.
+	Provider Provider
+}
+
+// Provider is the installed provider of the infrastructure cluster. Unknown fields are empty.
+type Provider struct {
+	// Name has its prefix, as in infrastructure-aws.
+	Name, Version string
+	// LastError is from its log, for an infrastructure cluster without conditions.
+	LastError string
 }
 
 // New selects the objects of a Cluster from the objects of its namespace.
@@ -116,6 +128,9 @@ func (c *collector) add(object *unstructured.Unstructured) error {
 			return appendIf(&c.BlockedEvents, object, isWarning)
 		case "Act":
 			return appendIf(&c.FailureEvents, object, isWarning)
+		}
+		if object.Object["type"] == "Warning" {
+			return appendIf(&c.ProviderEvents, object, isWarning)
 		}
 	case charts.ChartKind.GroupKind():
 		c.Charts = append(c.Charts, fromUnstructured(object))

@@ -46,9 +46,11 @@ func LacksAddons(cluster *clusterv1.Cluster) bool {
 		(addons.IsOutage(ready.Reason) || conditions.HasStatus(cluster.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue))
 }
 
-// Lag is the time for which a problem can outlast its cause: a Pod is ready only at its next probe.
+// Lag is the time for which a problem can outlast its cause: a Pod is ready only at its next probe, Pods that a Node waits for are
+// polled, and providers and Helm repeat failed requests after pauses.
 func (p Problem) Lag() time.Duration {
-	if IsAboutAddons(p.Condition) {
+	refusal, _ := RefusalIn(p.Object, p.Condition.Message)
+	if IsAboutAddons(p.Condition) || lacksStart(p.Condition) || refusal != "" || clustertree.IsOfCharts(p.Kind) {
 		return addons.QuietPeriod
 	}
 	return 0

@@ -40,7 +40,7 @@ func inService(machine *clusterv1.Machine) bool {
 
 func hasFailed(machine *clusterv1.Machine) bool {
 	ready := conditions.Find(machine.Status.Conditions, clusterv1.ReadyCondition)
-	return ready != nil && ready.Status != metav1.ConditionTrue && isSetback(machine, *ready)
+	return ready != nil && ready.Status != metav1.ConditionTrue && isSetback(machine, *ready) && awaitedStart(clustertree.OfMachine(*machine)) == nil
 }
 
 // isSetback distinguishes a part that has stopped working from one that still starts. No field records that a Machine has been Ready.

@@ -118,6 +118,9 @@ func Problems(tree clustertree.Tree) []Problem {
 	}
 	for i := range list {
 		list[i] = ptr.Deref(awaitedPreparation(tree, list[i]), list[i])
+		if list[i].NeedsAction { // a chart that fails beside a normal start ends no wait
+			list[i] = ptr.Deref(analysis{tree}.failedInstallation(list[i]), list[i])
+		}
 	}
 	return ActionFirst(list)
 }
@@ -136,7 +139,7 @@ func InfrastructureProblems(tree clustertree.Tree) []Problem {
 	if tree.Infrastructure == nil {
 		return nil
 	}
-	return ActionFirst(problemsOf(tree, clustertree.Of(tree.Infrastructure)))
+	return ActionFirst(analysis{tree}.hiddenInfrastructureProblem(), problemsOf(tree, clustertree.Of(tree.Infrastructure)))
 }
 
 // ControlPlaneProblems returns the problems of the control plane and its Machines.
@@ -217,6 +220,10 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 			if !hasOpened(tree) {
 				own = append(own, Problem{Object: object, Condition: condition})
 			}
+			continue
+		}
+		if named, refused := withRefusal(object, condition); refused || startEndsWait(tree, condition) {
+			own = append(own, Problem{Object: object, Condition: named, NeedsAction: true})
 			continue
 		}
 		if asksForConsent(object, condition) {

@@ -46,7 +46,7 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
 		chain = a.withPreparation(a.withVolumes(start, a.withAddons(start, chain)))
 	}
-	return a.current(start, chain)
+	return a.withFailedInstallation(a.current(start, chain))
 }
 
 func (a analysis) follow(start clustertree.Object) Chain {
@@ -146,7 +146,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 
 // needsAction reports whether a problem of the object itself needs action.
 func (a analysis) needsAction(object clustertree.Object) bool {
-	if chartIsBlocked(object) {
+	if waiting := awaitedStart(object); chartIsBlocked(object) || waiting != nil && lacksStart(*waiting) {
 		return true
 	}
 	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
@@ -204,10 +204,11 @@ var rootReasons = append([]string{
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
 	condition = a.evidence(object, condition)
 	_, refusal := RefusedRepair(a.Tree, object)
+	ofCloud, _ := RefusalIn(object, condition.Message)
 	return Problem{
 		Object: object, Condition: condition,
 		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
-			hostNeedsAction(object, condition) || refusal != nil || lacksResource(object, condition),
+			hostNeedsAction(object, condition) || refusal != nil || lacksResource(object, condition) || ofCloud != "",
 		Replacement: replacementFor(a.Tree, object, condition),
 	}
 }
@@ -218,9 +219,9 @@ var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.C
 	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
 		return cmp.Or(setAside(object), hookOwners(object, given))
 	},
-	pauseOrDeletion,
+	refusalOf, pauseOrDeletion,
 	func(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-		return cmp.Or(withoutEtcd(object), updateOf(object), chartProblem(object))
+		return cmp.Or(withoutEtcd(object), updateOf(object), chartProblem(object), awaitedStart(object))
 	},
 	failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }

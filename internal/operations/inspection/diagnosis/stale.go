@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -71,6 +72,9 @@ func (c Chain) root() Problem {
 // deeperCauses returns the failures that explain more than a root cause, the best first.
 func (a analysis) deeperCauses(start clustertree.Object, root Problem) []Problem {
 	causes, cluster := a.faults(analysis.brokenPart, analysis.failedHost), clustertree.OfCluster(a.Cluster)
+	if !root.NeedsAction && root.Condition.Reason != starts.WaitingReason {
+		causes = append(causes, a.hiddenInfrastructureProblem()...)
+	}
 	if lost := a.lostConnection(); lost != nil {
 		if comesFromWorkload(root) && root.Condition.Reason != clusterv1.ConnectionDownReason {
 			causes = append(causes, Problem{Object: cluster, Condition: *lost})
@@ -88,6 +92,9 @@ func (a analysis) deeperCauses(start clustertree.Object, root Problem) []Problem
 		return list
 	}
 	causes = append(causes, explaining(analysis.silentNode)...)
+	if root.Object.Object == nil || IsAboutAddons(root.Condition) {
+		causes = append(causes, a.taintedNodes()...)
+	}
 	components := explaining(analysis.failedMember, analysis.failedPod)
 	if refused := withStatus(cluster, podadmission.Condition, metav1.ConditionFalse); refused != nil {
 		// The webhook itself needs the network.

@@ -167,6 +167,9 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	if diagnosis.IsAboutAddons(cause.Condition) {
 		return a.forAddons(cause)
 	}
+	if steps := append(a.forOtherProvider(cause), a.forNodeStart(cause)...); steps != nil {
+		return steps
+	}
 	if steps := a.forParts(cause); steps != nil {
 		return steps
 	}

@@ -101,7 +101,7 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 		}
 	}
 	e.Notes = slices.Concat(e.Notes, AddonNotes(start), diagnosis.SettingNotes(a.Tree, start), kindNotes(start))
-	e.Notes = append(e.Notes, diagnosis.RepairNotes(a.Tree, start)...)
+	e.Notes = slices.Concat(e.Notes, diagnosis.RepairNotes(a.Tree, start), diagnosis.ReplacementNotes(a.Tree, start))
 	for part := &e; part != nil; part = part.Child {
 		e.Commands = append(e.Commands, commandsIn(part.Next)...)
 	}

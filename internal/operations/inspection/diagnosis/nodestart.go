@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnosis
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons/charts"
+	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+)
+
+// awaitedStart returns the condition of a Machine whose Node waits for a cloud controller or a Pod network; nil for other objects.
+// It explains a failed health check, and the components of a control plane that cannot be read.
+func awaitedStart(object clustertree.Object) *metav1.Condition {
+	if object.Kind != clustertree.MachineKind.Kind || object.GetDeletionTimestamp() != nil {
+		return nil
+	}
+	return findCondition(object.Conditions, func(c metav1.Condition) bool {
+		return c.Type == clusterv1.NodeHealthyCondition && len(nodestart.WaitsIn(c.Message)) > 0
+	})
+}
+
+func lacksStart(c metav1.Condition) bool {
+	return c.Type == clusterv1.NodeHealthyCondition && (c.Reason == nodestart.NoCloudControllerReason || c.Reason == nodestart.NoNetworkReason)
+}
+
+// startEndsWait is false for the Pod network that a user has chosen to install after the command.
+func startEndsWait(tree clustertree.Tree, c metav1.Condition) bool {
+	return lacksStart(c) && (c.Reason != nodestart.NoNetworkReason || tree.Cluster == nil || !effective.Of(tree.Cluster).OwnNetwork.Or(true))
+}
+
+// taintedNodes returns the Machines that are ready although no cloud controller has initialized their Node. Their kubelet sets the provider ID.
+func (a analysis) taintedNodes() (list []Problem) {
+	for _, machine := range a.Machines {
+		if at := slices.IndexFunc(machine.Status.Conditions, lacksStart); at >= 0 && machine.Status.Conditions[at].Status == metav1.ConditionTrue {
+			list = append(list, Problem{Object: clustertree.OfMachine(machine), Condition: machine.Status.Conditions[at], NeedsAction: true})
+		}
+	}
+	return list
+}
+
+// helmTimeout matches the end of a wait for Pods or hooks, which is an effect of Nodes that run no Pods.
+var helmTimeout = regexp.MustCompile(`deadline exceeded|timed out`)
+
+// failedInstallation returns the chart, release or ClusterResourceSet that may be why a Node waits for a Pod that does not exist; nil if there is
+// none. Nothing declares the purpose of a chart, so each one counts that has never reached the cluster.
+func (a analysis) failedInstallation(waiting Problem) *Problem {
+	if waiting.Kind != clusterv1.MachineKind {
+		return nil
+	}
+	waits := nodestart.WaitsIn(waiting.Condition.Message)
+	if waiting.Condition.Reason == nodestart.NoNetworkReason {
+		waits = slices.DeleteFunc(waits, func(wait nodestart.Wait) bool { return wait.Part != nodestart.Network })
+	}
+	if len(waits) == 0 || waits[0].Pod != "" || slices.ContainsFunc(a.Machines, hasStarted) {
+		return nil
+	}
+	for _, object := range each(slices.Concat(a.Releases, a.Charts), clustertree.Of) {
+		if problem := chartProblem(object); problem != nil && a.keepsChartAway(object, *problem) {
+			if found := (Problem{Object: object, Condition: *problem, NeedsAction: true}); !isOfEarlierSpec(found) {
+				return &found
+			}
+		}
+	}
+	for _, set := range each(a.ResourceSets, clustertree.OfResourceSet) {
+		if problem := NotReady(set); problem != nil {
+			if found := a.rootProblem(set, *problem); found.NeedsAction {
+				return &found
+			}
+		}
+	}
+	return nil
+}
+
+// hasStarted proves that the cluster has got both parts.
+func hasStarted(machine clusterv1.Machine) bool {
+	object := clustertree.OfMachine(machine)
+	return withStatus(object, clusterv1.NodeHealthyCondition, metav1.ConditionTrue) != nil && awaitedStart(object) == nil
+}
+
+func (a analysis) keepsChartAway(object clustertree.Object, problem metav1.Condition) bool {
+	if object.Kind == helmv1.HelmChartProxyKind {
+		hasRelease := slices.ContainsFunc(a.Releases, func(release *contract.Object) bool { return charts.ChartOf(release) == object.GetName() })
+		return ChartNeedsAction(problem) && problem.Reason != helmv1.WaveStoppedReason && !hasRelease
+	}
+	_, installed := object.GetAnnotations()[helmv1.InstalledAnnotation]
+	revision, _, _ := unstructured.NestedInt64(object.Content(), "status", "revision")
+	lacksDependency := problem.Reason == helmv1.WaitingForDependencyReason && strings.HasSuffix(problem.Message, "remove it from dependsOn")
+	return !installed && (lacksDependency || ChartNeedsAction(problem) && (revision == 0 || !helmTimeout.MatchString(problem.Message)))
+}
+
+// withFailedInstallation keeps the problem of the Machine as a finding, because the chart may have another purpose.
+func (a analysis) withFailedInstallation(chain Chain) Chain {
+	root := chain.root()
+	if cause := a.failedInstallation(root); cause != nil {
+		chain.Problems = append(chain.Problems, *cause)
+		chain.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(name string) bool { return name == cause.String() })
+		if root.NeedsAction && chain.displaced == nil {
+			chain.displaced = &root
+		}
+	}
+	return chain
+}
+
+// ReplacementNotes names each health check that replaces Machines for a problem that their successors have too.
+func ReplacementNotes(tree clustertree.Tree, start clustertree.Object) (notes []string) {
+	own, seen := machineOf(tree, start), map[string]bool{}
+	// A short timeout replaces a Machine before it reports a missing part itself.
+	lacking := slices.ContainsFunc(tree.Machines, func(m clusterv1.Machine) bool { return slices.ContainsFunc(m.Status.Conditions, lacksStart) })
+	started := slices.ContainsFunc(tree.Machines, hasStarted)
+	for i := range tree.Machines {
+		machine := &tree.Machines[i]
+		waits := lacking && !started || (lacking || machines.AwaitsRemediation(machine)) && awaitedStart(clustertree.OfMachine(*machine)) != nil
+		refused := slices.ContainsFunc(objects(tree.InfraMachines[machine.Name]), func(infra clustertree.Object) bool {
+			return refusalOf(analysis{tree}, infra, metav1.Condition{}) != nil
+		})
+		if !waits && !refused || own != nil && own != machine || metav1.GetControllerOf(machine) == nil {
+			continue
+		}
+		check := responsibleHealthCheck(tree, machine)
+		if check == nil || seen[check.Name] || !ownerReplaces(tree, machine) {
+			continue
+		}
+		if machines.AwaitsRemediation(machine) || len(runningTimeouts(tree.Cluster, check, machine)) > 0 {
+			seen[check.Name] = true
+			notes = append(notes, fmt.Sprintf("MachineHealthCheck %s replaces Machine %s and its successors until the cause is removed; a replacement does not help.",
+				check.Name, machine.Name))
+		}
+	}
+	return notes
+}
