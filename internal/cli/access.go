@@ -21,9 +21,9 @@ import (
 )
 
 func (t *tool) accessCommand() *cobra.Command {
-	return commandGroup("access", "Give teammates limited rights (RBAC) in the management cluster",
+	return commandGroup("access", "Give teammates and autoscalers limited rights (RBAC) in the management cluster",
 		"  slipway access grant alice --edit team-a --output-file alice.kubeconfig", t.accessGrantCommand(), t.accessListCommand(), t.accessRevokeCommand(),
-		t.accessCredentialCommand())
+		t.accessAutoscalerCommand(), t.accessCredentialCommand())
 }
 
 type grantFlags struct {
@@ -81,6 +81,45 @@ func (t *tool) connectAccess(ctx context.Context, home string) (access.Manager, 
 	return access.Manager{Config: m.config, Client: m.client}, state, nil
 }
 
+// accountFlags select the management cluster of list and revoke.
+type accountFlags struct {
+	home   string
+	target targetFlags
+}
+
+func (f *accountFlags) addFlags(command *cobra.Command) {
+	addHomeFlag(command, &f.home)
+	f.target.addClusterFlags(command)
+	command.Flags().Lookup("kubeconfig").Usage = "kubeconfig of another management cluster than that of slipway up, for its autoscalers"
+}
+
+// words repeats the flags in a suggested command.
+func (f accountFlags) words() shell.Words {
+	if f.target.kubeconfig == "" {
+		return homeFlag(f.home)
+	}
+	words := shell.Command(" --kubeconfig %s", f.target.kubeconfig)
+	if f.target.context != "" {
+		words += shell.Command(" --context %s", f.target.context)
+	}
+	return shell.Words(words)
+}
+
+func (t *tool) connectAccounts(ctx context.Context, flags accountFlags) (access.Manager, error) {
+	switch {
+	case flags.target.kubeconfig == "" && flags.target.context != "", flags.target.kubeconfig != "" && flags.home != "":
+		return access.Manager{}, operations.UsageErrorf("use either --home, or --kubeconfig with an optional --context")
+	case flags.target.kubeconfig == "":
+		manager, _, err := t.connectAccess(ctx, flags.home)
+		return manager, err
+	}
+	m, err := t.connect(ctx, flags.target)
+	if err != nil {
+		return access.Manager{}, err
+	}
+	return access.Manager{Config: m.config, Client: m.client}, nil
+}
+
 func (t *tool) grantAccess(ctx context.Context, flags grantFlags) error {
 	if err := flags.request.Check(); err != nil {
 		return operations.UsageErrorf("%s", err)
@@ -129,22 +168,22 @@ func (t *tool) grantAccess(ctx context.Context, flags grantFlags) error {
 }
 
 func (t *tool) accessListCommand() *cobra.Command {
-	var home string
+	var flags accountFlags
 	var output format
 	command := &cobra.Command{
 		Use:     "list",
-		Short:   "Show the users, their namespaces and their expiry",
+		Short:   "Show the users and autoscalers, their namespaces and their expiry",
 		Example: `  slipway access list`,
 		Args:    noArguments,
-		RunE:    func(command *cobra.Command, _ []string) error { return t.listAccess(command.Context(), home, output) },
+		RunE:    func(command *cobra.Command, _ []string) error { return t.listAccess(command.Context(), flags, output) },
 	}
-	addHomeFlag(command, &home)
+	flags.addFlags(command)
 	output.addFlag(command)
 	return command
 }
 
-func (t *tool) listAccess(ctx context.Context, home string, output format) error {
-	manager, _, err := t.connectAccess(ctx, home)
+func (t *tool) listAccess(ctx context.Context, flags accountFlags, output format) error {
+	manager, err := t.connectAccounts(ctx, flags)
 	if err != nil {
 		return err
 	}
@@ -156,7 +195,7 @@ func (t *tool) listAccess(ctx context.Context, home string, output format) error
 		return output.print(t.out, users)
 	}
 	if len(users) == 0 {
-		fmt.Fprintf(t.err, "No users; add one with: slipway access grant NAME --view NAMESPACE%s\n", homeFlag(home))
+		fmt.Fprintf(t.err, "No users; add one with: slipway access grant NAME --view NAMESPACE%s\n", homeFlag(flags.home))
 		return nil
 	}
 	cell := func(namespaces []string) string { return orDash(strings.Join(namespaces, ",")) }
@@ -179,29 +218,30 @@ func (t *tool) listAccess(ctx context.Context, home string, output format) error
 }
 
 func (t *tool) accessRevokeCommand() *cobra.Command {
-	var home string
+	var flags accountFlags
 	command := &cobra.Command{
 		Use:   "revoke NAME",
-		Short: "End the rights and the kubeconfig of a user",
+		Short: "End the rights and the kubeconfig of a user or an autoscaler",
 		Long: `End the rights and the kubeconfig of a user. The user's clusters remain. Personal certificates of workload
 clusters expire within 24 hours. Kubeconfigs that the user has read from Secrets with --edit
 keep working until slipway rotate authorities.`,
-		Example: `  slipway access revoke alice`,
+		Example: "  slipway access revoke alice\n  slipway access revoke autoscaler:default/demo",
 		Args:    oneName("user"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			return t.revokeAccess(command.Context(), home, arguments[0])
+			return t.revokeAccess(command.Context(), flags, arguments[0])
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	addHomeFlag(command, &home)
+	flags.addFlags(command)
 	return command
 }
 
-func (t *tool) revokeAccess(ctx context.Context, home, name string) error {
-	if err := access.CheckName(name); err != nil {
+func (t *tool) revokeAccess(ctx context.Context, flags accountFlags, name string) error {
+	_, isAutoscaler := access.ClusterOfAutoscaler(name)
+	if err := access.CheckName(name); err != nil && !isAutoscaler {
 		return operations.UsageErrorf("%s", err)
 	}
-	manager, _, err := t.connectAccess(ctx, home)
+	manager, err := t.connectAccounts(ctx, flags)
 	if err != nil {
 		return err
 	}
@@ -210,7 +250,11 @@ func (t *tool) revokeAccess(ctx context.Context, home, name string) error {
 		return err
 	}
 	if !existed {
-		return fmt.Errorf("there is no user %s; see: slipway access list%s", name, homeFlag(home))
+		return fmt.Errorf("there is no user %s; see: slipway access list%s", name, flags.words())
+	}
+	if isAutoscaler {
+		newProgress(t.err, t.now).println("The access of %s has ended. Its groups keep their present sizes.", name)
+		return nil
 	}
 	newProgress(t.err, t.now).println("The access of %s has ended, and personal certificates expire within 24 hours. "+
 		"Kubeconfigs from Secrets stay valid until: slipway rotate authorities CLUSTER", name)

@@ -109,6 +109,7 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 	p := newProgress(t.err, t.now)
 	options.Progress = p.setDetail
 	p.start(flags.title())
+	warnOfAutoscalers := t.followAutoscalers(ctx, m)
 	report, err := step(ctx, options)
 	if err = moveError(flags, report, err); err != nil {
 		p.failed()
@@ -116,6 +117,7 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 		p.done("")
 	}
 	printMoveReport(t.out, flags, report)
+	warnOfAutoscalers(report)
 	if err == nil && len(report.Results) == 0 {
 		fmt.Fprintln(t.out, nothingToMove(flags, report))
 	}

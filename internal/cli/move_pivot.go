@@ -92,6 +92,7 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 		}
 		return writePrivateFile(flags.file, kubeconfig)
 	}
+	warnOfAutoscalers := t.followAutoscalers(ctx, source)
 	report, err := pivot.Run(ctx, options)
 	if err == nil && !pivot.Complete(report) {
 		err = errors.New("not everything has moved, so keep this management cluster; see the reasons above")
@@ -102,6 +103,7 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 		p.done("")
 	}
 	printMoveReport(t.out, moveFlags{}, report)
+	warnOfAutoscalers(report)
 	if interrupted, _ := countResults(report, move.Interrupted); interrupted > 0 {
 		err = withHint(err, "Repeat the command to continue. To undo the unfinished moves: %s", shell.Command("slipway move --to %s --rollback", flags.file))
 		return withWayBack(ctx, err, source, key)

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -24,7 +26,7 @@ import (
 )
 
 // autoscaler makes the API calls of the cluster autoscaler's provider for Cluster API. Like that, it has no Go types of
-// ours, and uses one API version.
+// ours, and uses one API version. It has only the rights of slipway access autoscaler.
 type autoscaler struct {
 	*testing.T
 	management, workload client.Client
@@ -40,17 +42,26 @@ func (a autoscaler) must(err error) {
 
 func (a autoscaler) list(kind string) []unstructured.Unstructured {
 	a.Helper()
-	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(schema.GroupVersionKind{Group: "cluster.x-k8s.io", Version: a.version, Kind: kind + "List"})
+	return a.listOf("cluster.x-k8s.io/"+a.version, kind)
+}
+
+func (a autoscaler) listOf(apiVersion, kind string) []unstructured.Unstructured {
+	a.Helper()
+	list := &unstructured.UnstructuredList{Object: map[string]any{"apiVersion": apiVersion, "kind": kind + "List"}}
 	a.must(a.management.List(a.Context(), list, client.InNamespace("default")))
 	return list.Items
 }
 
+// get searches a list, as the autoscaler searches its informers.
 func (a autoscaler) get(apiVersion, kind, name string) *unstructured.Unstructured {
 	a.Helper()
-	object := &unstructured.Unstructured{Object: map[string]any{"apiVersion": apiVersion, "kind": kind}}
-	a.must(a.management.Get(a.Context(), keyOf(name), object))
-	return object
+	for _, object := range a.listOf(apiVersion, kind) {
+		if object.GetName() == name {
+			return &object
+		}
+	}
+	a.Fatalf("there is no %s %s", kind, name)
+	return nil
 }
 
 func (a autoscaler) owner(of *unstructured.Unstructured) *unstructured.Unstructured {
@@ -110,6 +121,7 @@ func (a autoscaler) remove(node *corev1.Node) {
 			return fmt.Errorf("no Machine has the provider ID %q", node.Spec.ProviderID)
 		}
 		machine = &all[i]
+		a.must(a.management.Get(a.Context(), client.ObjectKeyFromObject(machine), machine))
 		a.must(unstructured.SetNestedField(machine.Object, time.Now().String(), "metadata", "annotations", "cluster.x-k8s.io/delete-machine"))
 		return a.management.Update(a.Context(), machine)
 	}))
@@ -154,20 +166,32 @@ func (a autoscaler) addNodeFor(name, image string) *corev1.Node {
 	return node
 }
 
+// grantAutoscaler returns a client that may not read the cluster's keys. It runs on this machine, so it may use loopback.
+func (m *managementCluster) grantAutoscaler(t *testing.T, cluster string) client.Client {
+	folder := t.TempDir()
+	m.mustSlipway("access", "autoscaler", cluster, "--output-dir", folder, "--server", "127.0.0.1")
+	granted := newClient(t, filepath.Join(folder, "management.kubeconfig"))
+	if err := granted.Get(t.Context(), keyOf(cluster+"-kubeconfig"), &corev1.Secret{}); !apierrors.IsForbidden(err) {
+		t.Errorf("the autoscaler reads a Secret: %v", err)
+	}
+	return granted
+}
+
 // testAutoscaler grows a group from zero for two Pods, and shrinks it to zero again, once in each API version.
 func (w *workloadCluster) testAutoscaler(t *testing.T) {
 	m, image := w.management, w.imageInNodes(t, "registry.k8s.io/pause:")
 	versions := []string{"v1beta1", "v1beta2"}
+	granted := m.grantAutoscaler(t, w.key.Name)
 	var nodes []*corev1.Node
 	for _, version := range versions {
-		nodes = append(nodes, autoscaler{t, m.api, w.api, version}.addNodeFor(version, image))
+		nodes = append(nodes, autoscaler{t, granted, w.api, version}.addNodeFor(version, image))
 	}
 	m.waitForCluster(w.key, 1, 2)
 	// Without the mark, this order would delete the newer Machine first.
 	m.mustKubectl("", "patch", "machinedeployment", "old-workers", "--type=merge", "-p", `{"spec":{"deletion":{"order":"Newest"}}}`)
 	for i, version := range versions {
 		w.mustKubectl(t, "", "delete", "pod", version, "--now")
-		autoscaler{t, m.api, w.api, version}.remove(nodes[i])
+		autoscaler{t, granted, w.api, version}.remove(nodes[i])
 		m.waitForCluster(w.key, 1, 1-i)
 		if got := w.kubectl("", "get", "node", nodes[i].Name); !strings.Contains(got.stderr, "NotFound") {
 			t.Errorf("the marked node is not deleted: %s", got)

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package access gives further users limited rights in the management cluster of slipway up. A user is a ServiceAccount
-// in Namespace, with a RoleBinding in each of its namespaces; the deletion of the account ends its tokens.
+// in Namespace, with a RoleBinding in each of its namespaces; the deletion of the account ends its tokens. The cluster
+// autoscaler gets an account too, in any management cluster.
 // docs/adr/0038-services-and-teammates.md has the reasons.
 package access
 
@@ -48,9 +49,11 @@ var ErrExists = errors.New("already has access")
 type User struct {
 	Name string `json:"name"`
 	// Edit, Admin and View are namespaces.
-	Edit    []string  `json:"edit,omitempty"`
-	Admin   []string  `json:"admin,omitempty"`
-	View    []string  `json:"view,omitempty"`
+	Edit  []string `json:"edit,omitempty"`
+	Admin []string `json:"admin,omitempty"`
+	View  []string `json:"view,omitempty"`
+	// Scales is NAMESPACE/NAME of the Cluster of an autoscaler.
+	Scales  string    `json:"scales,omitempty"`
 	Expires time.Time `json:"expires,omitzero"`
 }
 
@@ -68,8 +71,8 @@ func (r Request) Check() error {
 	if err := CheckName(r.Name); err != nil {
 		return err
 	}
-	if r.Lifetime < minLifetime || r.Lifetime > maxLifetime {
-		return fmt.Errorf("--expires must be between 10m and %.0fh, such as 720h for 30 days", maxLifetime.Hours())
+	if err := CheckLifetime(r.Lifetime); err != nil {
+		return err
 	}
 	seen := map[string]bool{}
 	for _, namespace := range slices.Concat(r.Edit, r.Admin, r.View) {
@@ -85,6 +88,14 @@ func (r Request) Check() error {
 	}
 	if len(seen) == 0 {
 		return errors.New("name at least one namespace, with --edit, --admin or --view")
+	}
+	return nil
+}
+
+// CheckLifetime accepts the lifetimes of tokens.
+func CheckLifetime(lifetime time.Duration) error {
+	if lifetime < minLifetime || lifetime > maxLifetime {
+		return fmt.Errorf("--expires must be between 10m and %.0fh, such as 720h for 30 days", maxLifetime.Hours())
 	}
 	return nil
 }
@@ -191,20 +202,33 @@ func (m Manager) complete(ctx context.Context, user *User, account *corev1.Servi
 			}
 		}
 	}
-	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(lifetime.Seconds()))}}
-	if err := m.Client.SubResource("token").Create(ctx, account, request); err != nil {
+	if token, user.Expires, err = m.newToken(ctx, account, lifetime); err != nil {
 		return "", fmt.Errorf("create the token of %s: %w", user.Name, err)
 	}
-	user.Expires = request.Status.ExpirationTimestamp.UTC()
 	metav1.SetMetaDataAnnotation(&account.ObjectMeta, personal.ExpiresAnnotation, user.Expires.Format(time.RFC3339))
 	if err := m.Client.Update(ctx, account); err != nil {
 		return "", fmt.Errorf("record the expiry of %s: %w", user.Name, err)
 	}
-	return request.Status.Token, nil
+	return token, nil
+}
+
+func (m Manager) newToken(ctx context.Context, account *corev1.ServiceAccount, lifetime time.Duration) (token string, expires time.Time, err error) {
+	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(lifetime.Seconds()))}}
+	err = m.Client.SubResource("token").Create(ctx, account, request)
+	return request.Status.Token, request.Status.ExpirationTimestamp.UTC(), err
+}
+
+// expiryOf is zero after an interrupted grant.
+func expiryOf(account *corev1.ServiceAccount) time.Time {
+	expires, _ := time.Parse(time.RFC3339, account.Annotations[personal.ExpiresAnnotation])
+	return expires
 }
 
 // Revoke removes a user, and reports whether it existed. It can be repeated after an interruption.
 func (m Manager) Revoke(ctx context.Context, name string) (existed bool, err error) {
+	if cluster, ok := ClusterOfAutoscaler(name); ok {
+		return m.revokeAutoscaler(ctx, cluster)
+	}
 	// The rights end first: the API server keeps accepting a token for some seconds.
 	if existed, err = m.deleteBindings(ctx, name); err != nil {
 		return existed, err
@@ -229,7 +253,7 @@ func (m Manager) deleteBindings(ctx context.Context, name string) (found bool, e
 	return len(bindings.Items) > 0, nil
 }
 
-// List returns the users by name, also expired ones.
+// List returns the users by name, and then the autoscalers, also expired ones.
 func (m Manager) List(ctx context.Context) ([]User, error) {
 	accounts, bindings := &corev1.ServiceAccountList{}, &rbacv1.RoleBindingList{}
 	if err := m.Client.List(ctx, accounts, client.InNamespace(Namespace), client.HasLabels{userLabel}); err != nil {
@@ -240,8 +264,7 @@ func (m Manager) List(ctx context.Context) ([]User, error) {
 	}
 	byName := map[string]*User{}
 	for _, account := range accounts.Items {
-		expires, _ := time.Parse(time.RFC3339, account.Annotations[personal.ExpiresAnnotation]) // missing after an interrupted Grant
-		byName[account.Name] = &User{Name: account.Name, Expires: expires}
+		byName[account.Name] = &User{Name: account.Name, Expires: expiryOf(&account)}
 	}
 	for _, binding := range bindings.Items {
 		switch user := byName[binding.Labels[userLabel]]; {
@@ -257,5 +280,6 @@ func (m Manager) List(ctx context.Context) ([]User, error) {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		users = append(users, *byName[name])
 	}
-	return users, nil
+	autoscalers, err := m.Autoscalers(ctx)
+	return append(users, autoscalers...), err
 }
