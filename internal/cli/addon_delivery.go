@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
@@ -40,7 +41,7 @@ type deliveryCall struct {
 	arguments  []string
 }
 
-func (t *tool) deliveryCommand(command *cobra.Command, run func(context.Context, deliveryCall) error) *cobra.Command {
+func (t *tool) deliveryCommand(feature features.Feature, command *cobra.Command, run func(context.Context, deliveryCall) error) *cobra.Command {
 	var flags deliveryFlags
 	t.addClusterFlag(command, &flags, "name of the cluster")
 	addTimeoutFlag(command, &flags.timeout, 20*time.Minute, zeroAllowed, "how long to wait for the machines; 0 does not wait")
@@ -52,7 +53,7 @@ func (t *tool) deliveryCommand(command *cobra.Command, run func(context.Context,
 		if err != nil {
 			return err
 		}
-		if err := delivering.Check(command.Context(), m.client, cluster); err != nil {
+		if err := delivering.Check(command.Context(), m.client, cluster, feature); err != nil {
 			return err
 		}
 		return run(command.Context(), deliveryCall{flags, m, cluster, arguments})

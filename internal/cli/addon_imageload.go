@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
@@ -33,7 +34,7 @@ func someImages(command *cobra.Command, arguments []string) error {
 }
 
 func (t *tool) imageLoadCommand() *cobra.Command {
-	return t.deliveryCommand(&cobra.Command{
+	return t.deliveryCommand(features.Images, &cobra.Command{
 		Use:   "load IMAGE|FILE... --cluster NAME",
 		Short: "Load your own images into the machines of a cluster",
 		Long: `Load images of the container engine, or archives in Docker's or the OCI format, into all machines of a
@@ -50,7 +51,7 @@ get them too. No machine is replaced, and kubelets do not remove the images unti
 }
 
 func (t *tool) imageForgetCommand() *cobra.Command {
-	return t.deliveryCommand(&cobra.Command{
+	return t.deliveryCommand(features.Images, &cobra.Command{
 		Use:   "forget IMAGE... --cluster NAME",
 		Short: "Stop giving loaded images to the machines of a cluster",
 		Long: `Remove loaded images from the list of a cluster, and delete their stored copies. Running Pods continue.

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
@@ -17,7 +18,7 @@ import (
 
 func (t *tool) registriesCommand() *cobra.Command {
 	const example = "  slipway registries set registries.yaml --cluster demo"
-	set := t.deliveryCommand(&cobra.Command{
+	set := t.deliveryCommand(features.Registries, &cobra.Command{
 		Use:   "set FILE --cluster NAME",
 		Short: "Replace the registry settings of a cluster",
 		Long: `Store a file in the format of k3s's registries.yaml in a Secret, and wait until the machines use it. No
@@ -40,7 +41,7 @@ machine is replaced. The first settings and new credentials restart containerd, 
 		}
 		return t.setRegistries(ctx, call, settings, "The registry settings are in effect")
 	})
-	unset := t.deliveryCommand(&cobra.Command{
+	unset := t.deliveryCommand(features.Registries, &cobra.Command{
 		Use:     "unset --cluster NAME",
 		Short:   "Remove the registry settings from a cluster and its machines",
 		Example: "  slipway registries unset --cluster demo",

@@ -82,7 +82,8 @@ func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *manage
 	if err != nil {
 		return nil, none, err
 	}
-	return m, localvolumes.Tasks{Client: m.client, Cluster: cluster}, nil
+	tasks := localvolumes.Tasks{Client: m.client, Cluster: cluster}
+	return m, tasks, tasks.Check(ctx)
 }
 
 // followTasks shows the progress of work, and then the sentences that it has given to done, also after a failure.

@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
@@ -130,6 +131,9 @@ func planAddon(s Snapshot, name string) step {
 			a.Objects = slices.DeleteFunc(slices.Clone(a.Objects), func(object metav1.PartialObjectMetadata) bool { return object.Kind == "DaemonSet" })
 		}
 		return step{entry: addons.Entry{State: addons.Aside, Detail: found.Rival}, actions: a.remove(found.Rival, plan.Nothing), recheck: time.Minute}
+	case features.OfOtherProvider(s.Cluster.Spec.InfrastructureRef.Kind) && !found.runs():
+		// Not Lacking, which would stop the waves of settings for a mixed fleet.
+		return waitIn(addons.Aside, addons.FeatureOf(name).CheckCluster(s.Cluster).Error(), 0)
 	case found.ImagesUnknown:
 		return waitIn(addons.Queued, "", startRecheck)
 	case found.MissingImage != "":

@@ -145,3 +145,15 @@ func TestMistypedSettingRemovesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherProviderGetsNoPods(t *testing.T) {
+	s := twoNodes()
+	s.Cluster.Spec.InfrastructureRef.Kind = "AWSCluster"
+	if written := carryOut(s); len(written) > 0 {
+		t.Errorf("the plan writes %d objects", len(written))
+	}
+	report := addons.ReportOf(s.Cluster)
+	if len(report.In(addons.Aside)) != len(addons.All) || !strings.Contains(report.Summary(), "HelmChartProxy") || Plan(*s).Outcome.Kind != plan.Converged {
+		t.Errorf("the outcome is %v, and the report %v", Plan(*s).Outcome, report)
+	}
+}

@@ -19,6 +19,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -131,6 +132,11 @@ func (s ClusterSnapshot) setRanges() []plan.Action {
 // selectNetwork also shares a label that exists, so that it stays when a manifest drops it.
 func (s ClusterSnapshot) selectNetwork() (actions []plan.Action) {
 	const aspect = "network"
+	// Only the infrastructure shows whether the machines have the network's image, and a user's class has not created it at first.
+	kind := s.Cluster.Spec.InfrastructureRef.Kind
+	if features.OfOtherProvider(kind) || kind == "" && s.Cluster.Spec.Topology.IsDefined() && builtin.ClassOf(s.Cluster) == "" {
+		return nil
+	}
 	provider, label := effective.Of(s.Cluster).NetworkProvider.Value, s.Cluster.Labels[hosts.NetworkLabel]
 	intent := plan.IntentFor(clusterKind, s.Cluster)
 	if provider == effective.DefaultNetwork && cmp.Or(label, hosts.DefaultNetwork) == hosts.DefaultNetwork {

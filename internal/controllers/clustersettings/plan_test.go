@@ -304,3 +304,40 @@ func TestAWaveWaitsForTheFirewalls(t *testing.T) {
 		seen.hosts[cluster.Name][0].Status.InternalPortsClosed = true
 	}
 }
+
+func TestSettingsWithAnotherProvider(t *testing.T) {
+	for spec, alternative := range map[string]string{
+		"network: {provider: Default}":          "another Pod network",
+		"network: {policies: true}":             "another Pod network",
+		"addons: [storage]":                     "CSI driver",
+		"loadBalancer: {addresses: [10.0.0.9]}": "cloud controller",
+		"registries: {secretName: mirrors}":     "imagePullSecrets",
+		"volumes: {moveWithRollouts: true}":     "VolumeSnapshots",
+		"network: {provider: None}":             "",
+		"volumes: {moveWithRollouts: false}":    "",
+		"runPodsWithoutWorkers: true":           "",
+	} {
+		f := newFleet(t, "clusterName: a, "+spec)
+		cluster := f.clusters[0]
+		cluster.Spec.InfrastructureRef.Kind, cluster.Labels["cni"] = "AWSCluster", "calico"
+		remarks := slices.DeleteFunc(settings.Remarks(f.all, cluster, nil), func(r settings.Remark) bool { return r.State != settings.WithoutEffect })
+		refusal := resolved(f.all, cluster).Refusal
+		if refusal != nil || (len(remarks) > 0) != (alternative != "") || !strings.Contains(fmt.Sprint(remarks), alternative) {
+			t.Errorf("%s: got %v and the refusal %v", spec, remarks, refusal)
+		}
+	}
+}
+
+func TestOnlyBuiltInProvidersGetTheNetwork(t *testing.T) {
+	for _, test := range []struct {
+		kind, class string
+		want        bool
+	}{{"DockerCluster", "", true}, {"AWSCluster", "", false}, {"", "own", false}, {"AWSCluster", "own", false}, {"HostCluster", "own", true}} {
+		cluster := settings.Values{effective.Provider: {Text: effective.DefaultNetwork, Source: "ClusterSettings/s"}}.On(&clusterv1.Cluster{})
+		cluster.Spec.InfrastructureRef.Kind, cluster.Spec.Topology.ClassRef.Name = test.kind, test.class
+		var s ClusterSnapshot
+		if s.Cluster = cluster; (len(s.selectNetwork()) > 0) != test.want {
+			t.Errorf("%+v: got %v", test, s.selectNetwork())
+		}
+	}
+}

@@ -149,3 +149,12 @@ func TestOtherActionsAreNoBackups(t *testing.T) {
 		t.Errorf("got %s with %v", got, s.Machines[0].Annotations)
 	}
 }
+
+func TestPolicyHasNoEffectWithAnotherProvider(t *testing.T) {
+	s := newShop()
+	s.Policy.Backups, s.Machines[0].Annotations = &storagev1.Backups{}, map[string]string{}
+	s.Cluster.Spec.InfrastructureRef.Kind, s.Machines[0].Spec.InfrastructureRef.Kind = "AWSCluster", "AWSMachine"
+	if got, _ := s.plan(); !strings.Contains(got, "has no effect") || !strings.Contains(got, "CSI driver") {
+		t.Errorf("got %s", got)
+	}
+}

@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -86,6 +87,7 @@ func (p *planner) blockedTask() string {
 func (p *planner) backupsCondition() metav1.Condition {
 	const name = storagev1.VolumeBackupsCurrentCondition
 	oldest, zoneProblem := p.oldest(), volumetasks.ZoneProblem(p.Policy.Backups)
+	unsupported := features.Volumes.CheckMachines(p.Cluster, p.Machines)
 	switch problem := p.backupProblem(); {
 	case problem != "":
 		return conditions.False(name, storagev1.VolumeBackupFailedReason, problem)
@@ -94,6 +96,8 @@ func (p *planner) backupsCondition() metav1.Condition {
 			fmt.Sprintf("The claim %s has had no backup since %s", oldest.name, cmp.Or(oldest.note.Saved, oldest.note.Since).Format(time.RFC3339)))
 	case zoneProblem != "":
 		return conditions.False(name, volumetasks.UnknownTimeZoneReason, zoneProblem)
+	case oldest == nil && unsupported != nil:
+		return conditions.True(name, storagev1.VolumesSavedReason, "The policy has no effect, because "+unsupported.Error())
 	case oldest == nil:
 		return conditions.True(name, storagev1.VolumesSavedReason, "No volume needs a backup")
 	}

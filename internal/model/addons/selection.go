@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 )
 
@@ -36,6 +37,14 @@ var (
 	// All is in the order of installation.
 	All = []string{Policies, Storage, LoadBalancer, Metrics}
 )
+
+// FeatureOf returns the feature of machines that some add-ons need.
+func FeatureOf(names ...string) features.Feature {
+	if len(names) == 1 && names[0] == Policies {
+		return features.Network
+	}
+	return features.Addons
+}
 
 // Selection returns the add-ons that a Cluster asks for, in the order of All.
 func Selection(cluster metav1.Object) (names []string) {

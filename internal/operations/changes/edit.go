@@ -103,6 +103,9 @@ func (p Planner) PlanEdit(ctx context.Context, edit Edit) (*Proposal, error) {
 		return nil, err
 	}
 	e.tree.Cluster = cluster.DeepCopy()
+	if err := e.checkUpdaters(ctx, p.Client); err != nil {
+		return nil, err
+	}
 	switch err = e.scale(); {
 	case err != nil:
 	case cluster.DeletionTimestamp != nil:
@@ -172,6 +175,18 @@ func (e *editor) scale() (err error) {
 		}
 	}
 	return nil
+}
+
+// checkUpdaters leaves other edits alone: a cluster with a strategy that cannot work still scales.
+func (e *editor) checkUpdaters(ctx context.Context, c client.Reader) error {
+	if e.Version == "" && e.strategy == "" {
+		return nil
+	}
+	note, err := upgrade.Request{Version: e.Version, Strategy: e.strategy}.CheckUpdaters(ctx, c, e.tree)
+	if note != "" {
+		e.notes = append(e.notes, note)
+	}
+	return err
 }
 
 func (e *editor) editTopology(ctx context.Context, c client.Reader, before *clusterv1.Cluster) (err error) {

@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
@@ -72,6 +73,9 @@ func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKe
 		return err
 	}
 	if err := c.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: machine.Spec.ClusterName}, cluster); err != nil {
+		return err
+	}
+	if err := features.Repair.Check(machine.Spec.InfrastructureRef.Kind); err != nil {
 		return err
 	}
 	switch paused, why := lifecycle.Paused(cluster, machine); {

@@ -16,6 +16,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
@@ -173,7 +174,7 @@ func (r *remarks) check(field string, value Value) {
 func (r *remarks) obstacle(field, text string) (State, string) {
 	infrastructure, on := r.cluster.Spec.InfrastructureRef.Kind, text != "" && text != effective.Default(field)
 	onHosts, selected := infrastructure == hostsv1.HostClusterKind, effective.Names(r.final[effective.Addons].Value)
-	hasAgents := onHosts || infrastructure == "" || infrastructure == "DockerCluster" || infrastructure == "DevCluster"
+	feature, needsFeature := featureOf(field, text)
 	switch {
 	case field == effective.SafeDefaults:
 		if Recorded(r.cluster)[field].Text == text { // the control plane answers only the value that it has got
@@ -182,8 +183,8 @@ func (r *remarks) obstacle(field, text string) (State, string) {
 	case !on:
 	case field == effective.ClosePorts && !onHosts && infrastructure != "":
 		return WithoutEffect, "the cluster does not run on Hosts"
-	case (field == effective.Addons || field == effective.Registries || field == effective.Policies) && !hasAgents:
-		return WithoutEffect, "Slipway does not reach the machines of a " + infrastructure
+	case needsFeature && features.OfOtherProvider(infrastructure):
+		return WithoutEffect, feature.Check(infrastructure).Error()
 	case field == effective.Policies && r.final[effective.Provider].Value == effective.OwnNetwork:
 		return WithoutEffect, "the cluster has its own Pod network"
 	case field == effective.Addons && selected.Has(addons.LoadBalancer) && onHosts && r.final[effective.Addresses].Value == "":
@@ -192,6 +193,23 @@ func (r *remarks) obstacle(field, text string) (State, string) {
 		return WithoutEffect, "addons lacks " + addons.LoadBalancer
 	}
 	return "", ""
+}
+
+// featureOf returns the feature of machines that a value needs. An update strategy needs none, because an extension may follow it.
+func featureOf(field, text string) (_ features.Feature, needed bool) {
+	switch field {
+	case effective.Provider:
+		return features.Network, text == effective.DefaultNetwork
+	case effective.Policies:
+		return features.Network, true
+	case effective.Addons, effective.Addresses, effective.Subnet:
+		return features.Addons, true
+	case effective.Registries:
+		return features.Registries, true
+	case effective.Moves, effective.Outage:
+		return features.Volumes, text == "true"
+	}
+	return features.Feature{}, false
 }
 
 func (r *remarks) safeDefaults(on bool) (State, string) {

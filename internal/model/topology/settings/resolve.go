@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -72,6 +73,8 @@ func classDefaults(cluster *clusterv1.Cluster) Values {
 func checkNetwork(wanted Value, cluster *clusterv1.Cluster) error {
 	label, wantsDefault := cluster.Labels[hosts.NetworkLabel], wanted.Text == effective.DefaultNetwork
 	switch had := Recorded(cluster)[effective.Provider].Text; {
+	case wantsDefault && features.OfOtherProvider(cluster.Spec.InfrastructureRef.Kind):
+		return nil // it has no effect there, and must not hold back the other settings
 	case wantsDefault && label != "" && label != hosts.DefaultNetwork:
 		return fmt.Errorf("%s asks for Slipway's Pod network, and the label %s for another; remove one of them", wanted.Source, hosts.NetworkLabel)
 	case wanted.Text == "", wanted.Text == had, IsNew(cluster), wantsDefault == (label == hosts.DefaultNetwork):

@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -28,12 +28,15 @@ import (
 )
 
 // Check refuses a Cluster whose machines would get nothing.
-func Check(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) error {
+func Check(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, feature features.Feature) error {
+	if err := feature.CheckCluster(cluster); err != nil {
+		return fmt.Errorf("Cluster %s: %w", cluster.Name, err)
+	}
 	ref, dev := cluster.Spec.InfrastructureRef, &infrav1.DevCluster{}
 	inMemory := ref.Kind == "DevCluster" && c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name}, dev) == nil &&
 		dev.Spec.Backend.InMemory != nil
 	switch resume := operations.ResumeCommand(cluster); {
-	case inMemory || !slices.Contains([]string{"", "DockerCluster", "DevCluster", "HostCluster"}, ref.Kind):
+	case inMemory:
 		return fmt.Errorf("Cluster %s runs neither in containers nor on hosts, so Slipway cannot change its nodes", cluster.Name)
 	case cluster.DeletionTimestamp != nil:
 		return fmt.Errorf("Cluster %s is being deleted", cluster.Name)
@@ -64,8 +67,7 @@ func annotate(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, 
 func listMachines(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) ([]*clusterv1.Machine, error) {
 	all, err := nodedelivery.ListMachines(ctx, c, cluster)
 	return slices.DeleteFunc(all, func(machine *clusterv1.Machine) bool {
-		return machine.DeletionTimestamp != nil ||
-			!slices.Contains([]string{"DockerMachine", "DevMachine", hostsv1.HostMachineKind}, machine.Spec.InfrastructureRef.Kind)
+		return machine.DeletionTimestamp != nil || features.OfOtherProvider(machine.Spec.InfrastructureRef.Kind)
 	}), err
 }
 

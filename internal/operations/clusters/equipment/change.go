@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -110,17 +111,17 @@ func onHosts(cluster *clusterv1.Cluster) bool {
 }
 
 func (c Change) check(tree clustertree.Tree) error {
-	cluster, kind := tree.Cluster, tree.Cluster.Spec.InfrastructureRef.Kind
+	cluster := tree.Cluster
 	switch paused, why := lifecycle.Paused(cluster, cluster); {
 	case cluster.DeletionTimestamp != nil:
 		return errors.New("it is being deleted")
 	case paused:
 		return errors.New(why)
 	case !c.Enable:
+	case features.OfOtherProvider(cluster.Spec.InfrastructureRef.Kind):
+		return addons.FeatureOf(c.Names...).CheckCluster(cluster)
 	case !slices.ContainsFunc(tree.Machines, func(m clusterv1.Machine) bool { return addons.RunsPods(m.Spec.ProviderID) }):
 		return errors.New("none of its machines runs Pods; wait for the first one, unless the cluster is in memory")
-	case !onHosts(cluster) && kind != clustertree.DockerClusterKind.Kind && kind != clustertree.DevClusterKind.Kind:
-		return fmt.Errorf("their images reach only containers and hosts, not the machines of a %s", kind)
 	}
 	return nil
 }

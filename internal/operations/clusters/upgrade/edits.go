@@ -134,7 +134,7 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 		return u, err
 	}
 	if tree.Cluster.Spec.Topology.IsDefined() {
-		return r.planTopology(tree)
+		return r.planTopology(tree, read)
 	}
 	edit, err := controlPlaneEdit(tree.ControlPlane, r.Version)
 	if err != nil {
@@ -208,7 +208,7 @@ func (p *plannedTemplates) get(kind schema.GroupKind, name string) (*unstructure
 }
 
 func (u *Plan) addNote(text string) {
-	if text != "" {
+	if text != "" && !slices.Contains(u.Notes, text) {
 		u.Notes = append(u.Notes, text)
 	}
 }

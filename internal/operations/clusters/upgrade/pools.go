@@ -54,6 +54,9 @@ func (r Request) choosePoolImage(e *Edit, pool *unstructured.Unstructured) (note
 	if path == nil && pool.GroupVersionKind().GroupKind() == clustertree.DevMachinePoolKind.GroupKind() {
 		return "", nil // machines in memory have no image
 	} else if path == nil {
+		if warning := imageWarning(pool, e.From, e.To, "change that field too"); warning != "" {
+			return warning, nil
+		}
 		return fmt.Sprintf("%s: only the version changes. If %s %s has an image for a version, change that too.", e.ObjectName(), pool.GetKind(), pool.GetName()), nil
 	}
 	old, _, _ := unstructured.NestedString(pool.Object, path...)

@@ -37,6 +37,13 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 	if err != nil {
 		return nil, err
 	}
+	note, err := request.CheckUpdaters(ctx, u.Client, tree)
+	if err != nil {
+		return nil, err
+	}
+	if note != "" {
+		u.Report("%s", note)
+	}
 	if tree.ControlPlane == nil || tree.Cluster.Spec.Topology.IsDefined() {
 		return []Stage{{Request: request}}, nil // Plan explains the problem, or the class has the stages
 	}
@@ -45,6 +52,10 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 	if len(path) > 1 && (request.Image != "" || request.ControlPlaneTemplate != "") {
 		return nil, operations.UsageErrorf("--image and --control-plane-template are for one version, and a control plane reaches %s through %s; run the command with --to %s first",
 			request.Version, strings.Join(path[:len(path)-1], " and "), path[0])
+	}
+	if len(path) > 1 && len(request.otherTemplates(tree)) > 0 {
+		u.Report("Warning: the provider also needs machine images for %s. To choose other patch versions, upgrade one minor version at a time.",
+			strings.Join(path[:len(path)-1], " and "))
 	}
 	switch {
 	case from == request.Version || correctsFailure(tree, request.Version):

@@ -58,6 +58,9 @@ func (r Request) chooseTemplate(e *Edit, cluster *clusterv1.Cluster, named, flag
 	case path == nil && r.Image != "":
 		return "", operations.UsageErrorf("--image: slipway cannot set the image of a %s; create a template yourself, and choose it with %s", kind.Kind, flag)
 	case path == nil:
+		if warning := imageWarning(old, e.From, r.Version, "create a template with the new image, and choose it with "+flag); warning != "" {
+			return warning, nil
+		}
 		return fmt.Sprintf("%s keeps %s %s, because slipway cannot set the image of this kind; only the version changes. If the template has an image for a "+
 			"version, create another template and choose it with %s.",
 			e.ObjectName(), kind.Kind, e.OldTemplate, flag), nil

@@ -22,7 +22,7 @@ import (
 
 // planTopology returns the only edit of a Cluster with a class. Its controller creates the templates and orders the steps, and the API
 // server validates the version.
-func (r Request) planTopology(tree clustertree.Tree) (Plan, error) {
+func (r Request) planTopology(tree clustertree.Tree, read clustertree.TemplateReader) (Plan, error) {
 	cluster := tree.Cluster
 	edit := Edit{
 		Kind: clustertree.ClusterKind, Namespace: cluster.Namespace, Name: cluster.Name, From: versions.Full(cluster.Spec.Topology.Version), To: r.Version,
@@ -38,6 +38,7 @@ func (r Request) planTopology(tree clustertree.Tree) (Plan, error) {
 	}
 	edit.setsStrategy = !equality.Semantic.DeepEqual(cluster.Spec.Topology, edit.cluster.Spec.Topology)
 	u := Plan{ControlPlane: edit}
+	r.warnOfClassImages(&u, tree, read)
 	u.skipUnmanagedWorkers(tree, r.Version)
 	if err := u.skipPinnedWorkers(tree, r.Version); err != nil {
 		return Plan{}, err

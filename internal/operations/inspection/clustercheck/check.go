@@ -25,6 +25,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/credentials/kubeletserving"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -172,7 +173,12 @@ func (r *run) useCluster(ctx context.Context) []Result {
 // one runs a check unless its add-on is not selected.
 func (r *run) one(ctx context.Context, name string, check func(context.Context) Result) Result {
 	addon := optional[name]
-	if addon != "" && !addons.Selected(r.cluster, addon) && !slices.Contains(r.Also, name) {
+	onRequest := addon != "" && !slices.Contains(r.Also, name)
+	// Settings for a mixed fleet also select add-ons for clusters that cannot get them.
+	if onRequest && features.OfOtherProvider(r.cluster.Spec.InfrastructureRef.Kind) && addons.ReportOf(r.cluster).Addons[addon].State != addons.Installed {
+		return Result{Name: name, Status: Skipped, Message: "Slipway does not install " + addon + " with this provider", Advice: "Check your own with --also " + name}
+	}
+	if onRequest && !addons.Selected(r.cluster, addon) {
 		advice := fmt.Sprintf("Check your own with --also %s, or get Slipway's with: %s %s", name, r.command("slipway addons enable %s%s"), addon)
 		return Result{Name: name, Status: Skipped, Message: "the cluster does not select " + addon, Advice: advice}
 	}

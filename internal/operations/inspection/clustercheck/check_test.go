@@ -145,3 +145,14 @@ func TestScriptsOnBusybox(t *testing.T) {
 		return errors.Join(err, expectWord(string(out), good+"=large"), expectWord(string(out), closed+"=nothing"), expectWord(string(out), lossy+"=small"))
 	})
 }
+
+func TestAddonsAreNotExpectedOfAnotherProvider(t *testing.T) {
+	r := &run{cluster: &clusterv1.Cluster{}, Options: Options{Also: []string{"metrics"}}}
+	r.cluster.Annotations, r.cluster.Spec.InfrastructureRef.Kind = map[string]string{addons.SelectionAnnotation: "storage"}, "AWSCluster"
+	for name, runs := range map[string]bool{"dns": true, "metrics": true, "volume": false, "policy": false} {
+		result := r.one(t.Context(), name, func(context.Context) Result { return passed("") })
+		if (result.Status == Passed) != runs || strings.Contains(result.Advice, "addons enable") {
+			t.Errorf("%s: %v", name, result)
+		}
+	}
+}

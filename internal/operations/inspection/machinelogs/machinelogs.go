@@ -19,6 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -79,8 +80,7 @@ func SourcesOf(ctx context.Context, c client.Reader, machine *clusterv1.Machine)
 		}
 		return nodelogs.Sources, nil
 	}
-	return nil, fmt.Errorf("Slipway cannot log in to machines of the kind %s; use the provider's console or SSH, "+
-		`and there read /var/log/cloud-init-output.log and "journalctl -u kubelet"`, ref.Kind)
+	return nil, cmp.Or(features.Logs.Check(ref.Kind), fmt.Errorf("no built-in provider serves the group %q", ref.APIGroup))
 }
 
 // Read shows each log once, also an empty one, and with Follow its new lines until the context ends. It can show logs and then fail.

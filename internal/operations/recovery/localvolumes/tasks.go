@@ -23,6 +23,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -65,6 +66,15 @@ type Tasks struct {
 
 	// interval replaces the time between two reads of a task.
 	interval time.Duration
+}
+
+// Check refuses a cluster without a machine on which a task could run.
+func (t Tasks) Check(ctx context.Context) error {
+	if features.Volumes.CheckCluster(t.Cluster) == nil {
+		return nil
+	}
+	machines, err := t.machines(ctx)
+	return cmp.Or(err, features.Volumes.CheckMachines(t.Cluster, machines))
 }
 
 // list returns the tasks of the Cluster.
