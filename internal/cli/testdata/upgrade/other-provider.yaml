@@ -17,5 +17,5 @@ spec:
       version: v1.37.1
 ---
 images: []
-note: KubeadmControlPlane default/demo-control-plane keeps RackMachineTemplate demo-control-plane-v1-36-3, because slipway cannot set the image of this kind; only the version changes. If the template has an image for a version, create another template and choose it with --control-plane-template.
-note: MachineDeployment default/demo-workers keeps RackMachineTemplate demo-workers-v1-36-3, because slipway cannot set the image of this kind; only the version changes. If the template has an image for a version, create another template and choose it with --workers-template.
+note: Warning: RackMachineTemplate demo-control-plane-v1-36-3 pins an image in spec.template.spec.customImage, so new machines may still run v1.36.3 and not v1.37.1; create a template with the new image, and choose it with --control-plane-template.
+note: Warning: RackMachineTemplate demo-workers-v1-36-3 pins an image in spec.template.spec.customImage, so new machines may still run v1.36.3 and not v1.37.1; create a template with the new image, and choose it with --workers-template.

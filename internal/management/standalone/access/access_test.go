@@ -11,6 +11,7 @@ import (
 	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/client-go/rest"
 
 	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 )
@@ -93,6 +94,28 @@ func TestUpdateAddsNoGroupToBoundRoles(t *testing.T) {
 		added := object.GetName() == addedEditRole || object.GetName() == addedViewRole
 		if strings.Contains(fmt.Sprint(object), "storage.slipway.dev") != added {
 			t.Errorf("got %v", object)
+		}
+	}
+}
+
+func TestAutoscalerServer(t *testing.T) {
+	for _, test := range []struct{ host, listen, given, want string }{
+		{"https://192.0.2.1:6443", "192.0.2.1", "", "https://192.0.2.1:6443 kubernetes"},
+		{"https://127.0.0.1:6443", "127.0.0.1", "", "loopback"},
+		{"https://127.0.0.1:6443", "127.0.0.1", "tunnel.example.com", "https://tunnel.example.com:6443 kubernetes"},
+		{"https://127.0.0.1:6443", "0.0.0.0", "", "--server"},
+		{"https://api.example.com", "", "", "https://api.example.com api.example.com"},
+		{"https://localhost:6443", "", "", "loopback"},
+		{"https://192.0.2.1:6443", "", "kubernetes.default.svc:443", "https://kubernetes.default.svc:443 192.0.2.1"},
+		{"http://api.example.com", "", "", "does not verify"},
+	} {
+		server, err := AutoscalerServer(&rest.Config{Host: test.host}, test.given, net.ParseIP(test.listen))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = server.Server + " " + server.TLSServerName
+		}
+		if !strings.Contains(got, test.want) {
+			t.Errorf("%+v: got %s", test, got)
 		}
 	}
 }
