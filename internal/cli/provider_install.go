@@ -15,10 +15,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/model/objects/manifest"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 type providerFlags struct {
@@ -26,6 +29,7 @@ type providerFlags struct {
 	request       components.Request
 	name, version string
 	timeout       time.Duration
+	yes           bool
 }
 
 const providerInstallHelp = `Install a provider from its published components, and wait until it is ready. NAME is that of
@@ -34,15 +38,19 @@ whose contract Slipway supports.
 
 Variables such as ${AWS_B64ENCODED_CREDENTIALS} come from the environment, else from clusterctl.yaml.
 If the management cluster has no cert-manager, Slipway issues the certificates of the webhooks.
+The overrides under images in clusterctl.yaml apply.
 
-slipway up has no nodes. There, --program replaces the provider's image: the program is copied to the data
-directory and runs as a child process, as your user and without isolation.
+slipway up has no nodes. There, Slipway takes the programs out of the provider's images, with your Docker
+logins, and runs them as child processes, as your user and without isolation. It asks first, and records the
+digests, by which slipway up downloads them again after a restore. --program replaces the image of the
+provider's controllers with a file, without a question.
 
 Run the command again to resume.`
 
 const providerUpgradeHelp = `Change an installed provider to another release, or apply its components again, such as with new
 credentials in the environment. Objects that only the previous release had are deleted, except CRDs.
-The values of --env and --arg stay unless you give new ones, and so does the program if the version stays.
+The values of --env and --arg stay unless you give new ones, and so do the programs beside slipway up if the
+version and the names of the images stay. It asks before it runs a program with a new digest.
 It downgrades only to a version, a file or a URL that you name.`
 
 func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
@@ -52,7 +60,7 @@ func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 		Example: `  export AWS_B64ENCODED_CREDENTIALS=$(clusterawsadm bootstrap credentials encode-as-profile)
   slipway provider install aws:v2.13.0
 
-  # beside slipway up
+  # a build of your own, beside slipway up
   slipway provider install infrastructure-components.yaml --program ./manager`,
 		Args: oneName("provider"),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -66,6 +74,7 @@ func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 	flags.target.addClusterFlags(command)
 	f := command.Flags()
 	f.StringVar(&flags.request.Program, "program", "", "program that replaces the provider's image beside slipway up")
+	f.BoolVarP(&flags.yes, "yes", "y", false, "do not ask before programs from the provider's images run beside slipway up")
 	f.StringArrayVar(&flags.request.Overrides.Environment, "env", nil, "further variable of the provider's process, as NAME=VALUE; repeatable")
 	f.StringArrayVar(&flags.request.Overrides.Arguments, "arg", nil, "further argument of the provider's process, such as --arg=--v=4; repeatable")
 	f.StringVar(&flags.name, "name", "", "name of the provider, if its components have none, such as infrastructure-aws")
@@ -86,19 +95,26 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 	if flags.request.Components, err = t.readComponents(ctx, in, argument, flags); err != nil {
 		return err
 	}
-	prepared, err := installer.Prepare(ctx, flags.request, t.now())
-	if err != nil {
-		return err
-	}
-	if prepared.Warning != "" {
-		fmt.Fprintln(t.err, "Warning: "+prepared.Warning)
-	}
 	p := newProgress(t.err, t.now)
 	defer func() {
 		if err != nil {
 			p.failed()
 		}
 	}()
+	flags.request.Approve = func(origins []program.Origin) error { return t.approvePrograms(ctx, origins, flags.yes) }
+	flags.request.Progress = func(origin program.Origin, done, total int64) {
+		p.start("Downloading " + origin.Name)
+		p.setAmount(volumes.Size(done) + " of " + volumes.Size(total))
+	}
+	prepared, err := installer.Prepare(ctx, flags.request, t.now())
+	if err != nil {
+		return err
+	}
+	defer prepared.Discard()
+	p.done("")
+	if prepared.Warning != "" {
+		fmt.Fprintln(t.err, "Warning: "+prepared.Warning)
+	}
 	p.start(fmt.Sprintf("Applying %s of %s %s", phrase.Plural(len(prepared.Objects), "object"), prepared.Name, prepared.Version))
 	if err := installer.Apply(ctx, prepared); err != nil {
 		return withHint(err, "Correct the cause and run the command again, or undo it with: slipway provider remove %s", prepared.Name)
@@ -117,6 +133,25 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 		state = "has replaced " + prepared.Previous + " and " + state
 	}
 	fmt.Fprintf(t.out, "Provider %s %s %s\n", prepared.Name, prepared.Version, state)
+	return nil
+}
+
+// approvePrograms names the programs also with --yes, so that the log of a script has their digests.
+func (t *tool) approvePrograms(ctx context.Context, origins []program.Origin, yes bool) error {
+	for _, origin := range origins {
+		fmt.Fprintf(t.err, "Program %s\n  image:  %s\n  digest: %s\n", terminal.EscapeLine(origin.Program), terminal.EscapeLine(origin.Name), origin.Digest)
+	}
+	fmt.Fprintln(t.err, "A provider beside slipway up runs as your user without isolation. It can read your files and all keys of the management cluster.")
+	if yes {
+		return nil
+	}
+	ask := t.newPrompt(ctx)
+	if ask == nil {
+		return errors.New("nothing was changed, because there is no terminal to ask; pass --yes")
+	}
+	if confirmed, err := ask.confirm("Download and run " + phrase.Plural(len(origins), "program") + "?"); !confirmed {
+		return errors.Join(err, errors.New("nothing was changed, because it was not confirmed"))
+	}
 	return nil
 }
 
@@ -159,6 +194,7 @@ func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", source, err)
 	}
+	parsed.OverrideImages(config)
 	return parsed, nil
 }
 

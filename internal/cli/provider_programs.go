@@ -84,7 +84,10 @@ func runPrograms(ctx context.Context, home string, m *standalone.ManagementClust
 	if err != nil {
 		return nil, err
 	}
-	runner := &program.Runner{Store: &program.Store{Dir: dir}, Config: config, Client: admin, Deployments: monitor.Deployments, Start: m.StartProgram, Log: log}
+	runner := &program.Runner{
+		Store: &program.Store{Dir: dir}, Config: config, Client: admin, Deployments: monitor.Deployments,
+		Start: m.StartProgram, ServiceSocket: m.ServiceSocket(), Log: log,
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { _ = monitor.Start(ctx) }) // it has no errors

@@ -135,7 +135,6 @@ func TestProvider(t *testing.T) {
 func (m *managementCluster) refuseProviders(program string) {
 	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--program", program), "no value: RACK_TOKEN")
 	m.env = append(m.env, "RACK_TOKEN=valid")
-	m.expectRefusal(m.slipway("provider", "install", rackComponents), "--program FILE")
 
 	content, err := os.ReadFile(program)
 	if err != nil {

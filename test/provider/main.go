@@ -2,7 +2,8 @@
 
 // Provider is a small infrastructure provider of the contract v1beta1, with faults on request. Tests install it from
 // infrastructure-components.yaml. It provisions RackClusters, and its webhook requires their spec.rack. Its
-// RackMachines and RackControlPlanes use the core kinds as the controllers of other providers do.
+// RackMachines and RackControlPlanes use the core kinds as the controllers of other providers do. The subcommands
+// operator and migrate are the programs of operator-components.yaml.
 //
 // The value of a RackCluster's spec.rack selects a fault:
 //
@@ -45,19 +46,28 @@ const (
 )
 
 func main() {
+	var err error
+	switch arguments := os.Args[1:]; {
+	case len(arguments) > 0 && arguments[0] == "operator":
+		err = runOperator(arguments[1:])
+	case len(arguments) == 2 && arguments[0] == "migrate":
+		err = migrate(arguments[1])
+	default:
+		err = run()
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run() error {
 	var webhooks webhook.Options
 	flag.StringVar(&webhooks.Host, "webhook-host", "127.0.0.1", "address of the webhook")
 	flag.IntVar(&webhooks.Port, "webhook-port", 9443, "port of the webhook")
 	flag.StringVar(&webhooks.CertDir, "webhook-cert-dir", "", "folder with tls.crt and tls.key")
 	health := flag.String("health-addr", ":9440", "address of the probes")
 	flag.Parse()
-	if err := run(webhook.NewServer(webhooks), *health); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
-
-func run(webhooks webhook.Server, health string) error {
 	if os.Getenv("RACK_TOKEN") != "valid" {
 		return errors.New("the racks refuse RACK_TOKEN")
 	}
@@ -65,7 +75,9 @@ func run(webhooks webhook.Server, health string) error {
 	if err != nil {
 		return err
 	}
-	mgr, err := manager.New(connection, manager.Options{WebhookServer: webhooks, HealthProbeBindAddress: health, Metrics: metrics.Options{BindAddress: "0"}})
+	mgr, err := manager.New(connection, manager.Options{
+		WebhookServer: webhook.NewServer(webhooks), HealthProbeBindAddress: *health, Metrics: metrics.Options{BindAddress: "0"},
+	})
 	if err != nil {
 		return err
 	}

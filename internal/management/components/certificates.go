@@ -3,6 +3,7 @@
 package components
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -14,6 +15,7 @@ import (
 	"strconv"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -21,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
@@ -139,41 +142,58 @@ func ensureCertificate(ctx context.Context, reader client.Reader, key client.Obj
 	return map[string][]byte{caKey: authority.Cert, corev1.TLSCertKey: serving.Cert, corev1.TLSPrivateKeyKey: serving.Key}, now.Add(certificateLifetime), err
 }
 
-// useLoopback makes the API server call the provider's webhooks on a port of its own machine.
-func (c *Components) useLoopback(port int) {
-	c.loopback = fmt.Sprintf("https://127.0.0.1:%d", port)
-	for _, service := range c.ofKind("Service") { // an ExtensionConfig may name it
-		service.SetAnnotations(labels.Merge(service.GetAnnotations(), labels.Set{runtimev1.LoopbackPortAnnotation: strconv.Itoa(port)}))
+// useLoopback makes the API server call the provider's webhooks on ports of its own machine. It returns the Deployments that serve some.
+func (c *Components) useLoopback(deployments []*appsv1.Deployment, ports map[string]program.Ports) map[string]bool {
+	address := func(deployment string) string { return fmt.Sprintf("https://127.0.0.1:%d", ports[deployment].Webhook) }
+	c.loopback = address(c.manager)
+	behind := map[string]string{}
+	for _, service := range c.ofKind("Service") {
+		behind[service.GetName()] = c.selectedBy(service, deployments)
+		// The annotation is for ExtensionConfigs, and for the webhooks that the provider creates when it runs.
+		port := strconv.Itoa(ports[behind[service.GetName()]].Webhook)
+		service.SetAnnotations(labels.Merge(service.GetAnnotations(), labels.Set{runtimev1.LoopbackPortAnnotation: port}))
+	}
+	// Users may create the ExtensionConfig of a runtime extension later.
+	prefix, _ := splitName(c.Name)
+	serving := map[string]bool{c.manager: prefix == "runtime-extension" || len(c.ofKind(runtimev1.ExtensionConfigKind)) > 0}
+	for _, d := range deployments {
+		serving[d.Name] = serving[d.Name] || program.HasWebhookPort(d) && c.mayCreateCRDs(d)
 	}
 	for _, object := range c.Objects {
 		for _, config := range clientConfigs(object) {
-			if config["service"] != nil {
-				c.redirect(config)
+			service, found := config["service"].(map[string]any)
+			if !found {
+				continue
+			}
+			name, _ := service["name"].(string)
+			path, _ := service["path"].(string)
+			deployment := cmp.Or(behind[name], c.manager)
+			config["url"], serving[deployment] = address(deployment)+path, true
+			delete(config, "service")
+		}
+	}
+	return serving
+}
+
+// selectedBy returns the Deployment behind a Service; in doubt, the one with the provider's controllers.
+func (c *Components) selectedBy(service *unstructured.Unstructured, deployments []*appsv1.Deployment) string {
+	selector, _, _ := unstructured.NestedStringMap(service.Object, "spec", "selector")
+	selected := c.manager
+	for _, d := range deployments {
+		if labels.SelectorFromValidatedSet(selector).Matches(labels.Set(d.Spec.Template.Labels)) {
+			if selected = d.Name; selected == c.manager {
+				break
 			}
 		}
 	}
+	return selected
 }
 
 var loopbackURL = regexp.MustCompile(`^https://127\.0\.0\.1:\d+`)
 
-// redirect changes a clientConfig for a Service, or for an earlier port, to the address of the provider's program, if any.
-func (c *Components) redirect(config map[string]any) {
-	if c.loopback == "" {
-		return
-	}
-	if service, ok := config["service"].(map[string]any); ok {
-		path, _ := service["path"].(string)
-		config["url"] = c.loopback + path
-		delete(config, "service")
-	} else if address, ok := config["url"].(string); ok {
+// followPort updates a webhook that the provider has created under an earlier version of Slipway, which replaced its Service with a URL.
+func (c *Components) followPort(config map[string]any) {
+	if address, ok := config["url"].(string); ok && c.loopback != "" {
 		config["url"] = loopbackURL.ReplaceAllLiteralString(address, c.loopback)
 	}
-}
-
-// hasWebhooks includes the hooks of a runtime extension, whose ExtensionConfig users may create later.
-func (c *Components) hasWebhooks() bool {
-	if prefix, _ := splitName(c.Name); prefix == "runtime-extension" || len(c.ofKind(runtimev1.ExtensionConfigKind)) > 0 {
-		return true
-	}
-	return slices.ContainsFunc(c.Objects, func(object *unstructured.Unstructured) bool { return len(clientConfigs(object)) > 0 })
 }

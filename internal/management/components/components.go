@@ -40,7 +40,7 @@ type Components struct {
 	// Certificate by namespace/name, in base64.
 	certificatesExpire metav1.Time
 	bundles            map[string]string
-	// loopback is the URL of the webhooks of a program; empty for a Pod.
+	// loopback is the URL of the webhooks of the manager's program; empty for a Pod.
 	loopback string
 }
 

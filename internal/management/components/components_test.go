@@ -71,7 +71,9 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		if c, err := Parse([]byte(text), Source{}, lookup); err == nil {
 			_ = c.issueCertificates(t.Context(), fake.NewFakeClient(), time.Now())
-			c.useLoopback(1)
+			deployments, _ := c.deployments()
+			c.useLoopback(deployments, nil)
+			c.OverrideImages(Config{})
 		}
 		_, _ = parseConfig([]byte(text))
 	})

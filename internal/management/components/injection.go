@@ -4,18 +4,24 @@ package components
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -62,24 +68,22 @@ func (p *Prepared) addInjectionPolicy(mapper meta.RESTMapper) error {
 
 func (c *Components) createsCRDs() bool {
 	deployments, _ := c.deployments() // Parse has checked them
-	return slices.ContainsFunc(deployments, func(d *appsv1.Deployment) bool {
-		return c.grants(d, func(rule rbacv1.PolicyRule) bool {
-			return slices.Contains(rule.Resources, crdResource) && (slices.Contains(rule.Verbs, "create") || slices.Contains(rule.Verbs, rbacv1.VerbAll))
-		})
+	return slices.ContainsFunc(deployments, c.mayCreateCRDs)
+}
+
+func (c *Components) mayCreateCRDs(d *appsv1.Deployment) bool {
+	return c.grants(d, func(rule rbacv1.PolicyRule) bool {
+		return slices.Contains(rule.Resources, crdResource) && (slices.Contains(rule.Verbs, "create") || slices.Contains(rule.Verbs, rbacv1.VerbAll))
 	})
 }
 
 func (c *Components) injectionSpec() (*admissionv1.MutatingAdmissionPolicySpec, error) {
 	bundles, err := json.Marshal(c.bundles)
 	source := fmt.Sprintf(`object.metadata.?annotations[?%q].orValue("")`, injectAnnotation)
-	// patch takes expressions for the path and the value of a clientConfig.
-	patch := func(path, config string) string {
-		add := fmt.Sprintf(`JSONPatch{op: "add", path: %s + "/caBundle", value: variables.bundle}`, path)
-		if c.loopback == "" {
-			return add
-		}
-		return fmt.Sprintf(`has(%[1]s.service) ? JSONPatch{op: "replace", path: %[2]s, value: {"url": %[3]q + string(%[1]s.service.?path.orValue("")), "caBundle": string(variables.bundle)}} : %[4]s`,
-			config, path, c.loopback, add)
+	// patch takes an expression for the path of a clientConfig. The Service stays, also beside slipway up: Azure Service Operator
+	// restarts until its CRDs differ from its files in nothing but the authority.
+	patch := func(path string) string {
+		return fmt.Sprintf(`JSONPatch{op: "add", path: %s + "/caBundle", value: variables.bundle}`, path)
 	}
 	rule := func(group string, resources ...string) admissionv1.NamedRuleWithOperations {
 		return admissionv1.NamedRuleWithOperations{RuleWithOperations: admissionv1.RuleWithOperations{
@@ -102,10 +106,37 @@ func (c *Components) injectionSpec() (*admissionv1.MutatingAdmissionPolicySpec, 
 		},
 		Variables: []admissionv1.Variable{{Name: "bundle", Expression: fmt.Sprintf("%s[%s]", bundles, source)}},
 		Mutations: []admissionv1.Mutation{
-			mutation(`object.?spec.?conversion.?webhook.?clientConfig.hasValue() ? [%s] : []`, patch(`"/spec/conversion/webhook/clientConfig"`, "object.spec.conversion.webhook.clientConfig")),
-			mutation(`has(object.webhooks) ? object.webhooks.transformList(i, hook, %s) : []`, patch(`"/webhooks/" + string(i) + "/clientConfig"`, "hook.clientConfig")),
+			mutation(`object.?spec.?conversion.?webhook.?clientConfig.hasValue() ? [%s] : []`, patch(`"/spec/conversion/webhook/clientConfig"`)),
+			mutation(`has(object.webhooks) ? object.webhooks.transformList(i, hook, %s) : []`, patch(`"/webhooks/" + string(i) + "/clientConfig"`)),
 		},
 	}, err
+}
+
+// awaitInjection waits until the API server has loaded the policy. A CRD that the provider creates before would get no authority.
+func (i Installer) awaitInjection(ctx context.Context, c *Components) error {
+	if len(c.ofKind(policyKind)) == 0 || len(c.bundles) == 0 || !c.createsCRDs() {
+		return nil
+	}
+	certificate := slices.Min(slices.Collect(maps.Keys(c.bundles)))
+	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		probe := &admissionv1.ValidatingWebhookConfiguration{
+			ObjectMeta: metav1.ObjectMeta{GenerateName: "probe-", Annotations: map[string]string{injectAnnotation: certificate}},
+			Webhooks: []admissionv1.ValidatingWebhook{{
+				Name: "probe.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionv1.SideEffectClassNone),
+				ClientConfig: admissionv1.WebhookClientConfig{Service: &admissionv1.ServiceReference{Namespace: c.Namespace, Name: "probe"}},
+			}},
+		}
+		err := i.Client.Create(ctx, probe, client.DryRunAll, client.FieldOwner("probe"))
+		if apierrors.IsServiceUnavailable(err) {
+			return false, nil // the policy does not have the schema of the kind yet
+		}
+		// A cluster whose own rules refuse the probe can still run the provider.
+		return err != nil || base64.StdEncoding.EncodeToString(probe.Webhooks[0].ClientConfig.CABundle) == c.bundles[certificate], nil
+	})
+	if err != nil {
+		return fmt.Errorf("wait for the %s of %s: %w", policyKind, c.Name, err)
+	}
+	return nil
 }
 
 // injectIntoExisting updates the objects that the provider has created before, because the authority may be new.
@@ -131,7 +162,7 @@ func (i Installer) injectIntoExisting(ctx context.Context, c *Components) error 
 				}
 				for _, config := range clientConfigs(object) {
 					config["caBundle"] = bundle
-					c.redirect(config)
+					c.followPort(config)
 				}
 				return i.Client.Update(ctx, object, client.FieldOwner(install.FieldManager))
 			})

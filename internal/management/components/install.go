@@ -14,7 +14,6 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -44,8 +43,12 @@ type Request struct {
 	Components *Components
 	Upgrade    bool
 	Overrides  Overrides
-	// Program replaces the image; empty to run a Pod, or to keep the program if the version stays.
+	// Program replaces the image of the provider's controllers beside slipway up. If it is empty and the version stays, so does the program.
 	Program string
+	// Approve is called before programs from images are downloaded and run for the first time. An error ends the installation.
+	Approve func([]program.Origin) error
+	// Progress receives the bytes of a download.
+	Progress func(origin program.Origin, done, total int64)
 }
 
 // Prepared is a request that has passed all checks.
@@ -58,39 +61,62 @@ type Prepared struct {
 	// Warning describes a limit of the installation; mostly empty.
 	Warning string
 
-	program *program.File
-	kinds   []schema.GroupKind
+	// programs has the files of each Deployment in the order of program.Containers, and files has each once. Both are empty for Pods.
+	programs map[string][]*program.File
+	files    []*program.File
+	kinds    []schema.GroupKind
 }
 
-// Prepare checks a request against the management cluster and completes its objects. It writes nothing.
+// Discard removes the downloads that Apply has not used.
+func (p *Prepared) Discard() {
+	for _, file := range p.files {
+		file.Discard()
+	}
+}
+
+// Prepare checks a request against the management cluster and completes its objects. It writes only temporary files, which
+// Prepared.Discard removes.
 func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) (*Prepared, error) {
 	p := &Prepared{Components: request.Components}
-	installed, err := findEntry(ctx, i.Client, p.Name)
-	if err != nil {
+	if err := i.prepare(ctx, request, p, now); err != nil {
+		p.Discard()
 		return nil, err
 	}
+	return p, nil
+}
+
+func (i Installer) prepare(ctx context.Context, request Request, p *Prepared, now time.Time) error {
+	installed, err := findEntry(ctx, i.Client, p.Name)
+	if err != nil {
+		return err
+	}
 	if err := errors.Join(p.checkInstalled(installed, request.Upgrade), i.checkOwners(ctx, p.Components), i.checkCharts(ctx, p.Components)); err != nil {
-		return nil, err
+		return err
 	}
 	running, err := deploymentsOf(ctx, i.Client, p.Namespace, p.Name)
 	if err != nil {
-		return nil, err
+		return err
+	}
+	if i.Store == nil {
+		err = i.checkPodsRun(ctx, request)
+	} else {
+		err = i.findPrograms(ctx, request, p, running)
+	}
+	if err != nil {
+		return err
 	}
 	if err := p.editManager(request.Overrides.orRecorded(running).applyTo); err != nil {
-		return nil, err
-	}
-	if p.program, err = i.findProgram(ctx, request, p, running); err != nil {
-		return nil, err
+		return err
 	}
 	var hosts []string
-	if p.program != nil {
-		if err := i.useProgram(p, running); err != nil {
-			return nil, err
+	if i.Store != nil {
+		if err := i.usePrograms(ctx, p, running); err != nil {
+			return err
 		}
 		hosts = []string{"127.0.0.1"}
 	}
 	_, err = i.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: certManagerGroup, Kind: "Certificate"})
-	if p.OwnCertificates = p.program != nil || meta.IsNoMatchError(err); p.OwnCertificates {
+	if p.OwnCertificates = i.Store != nil || meta.IsNoMatchError(err); p.OwnCertificates {
 		if err = p.issueCertificates(ctx, i.Client, now, hosts...); err == nil {
 			err = p.addInjectionPolicy(i.Client.RESTMapper())
 		}
@@ -101,10 +127,10 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 		err = p.editDeployments(p.recordSettings)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	p.kinds = kindsOf(installed, p.Objects)
-	return p, i.checkServed(p.Components)
+	return i.checkServed(p.Components)
 }
 
 // recordSettings changes the Pod template with the Secrets and ConfigMaps, because a process reads them only at its start.
@@ -187,48 +213,10 @@ func definedKind(crd *unstructured.Unstructured) schema.GroupKind {
 	return schema.GroupKind{Group: group, Kind: kind}
 }
 
-// findProgram returns nil if the provider runs as a Pod.
-func (i Installer) findProgram(ctx context.Context, request Request, p *Prepared, running []appsv1.Deployment) (*program.File, error) {
-	path := request.Program
-	if i.Store == nil && path != "" {
-		return nil, errors.New("--program needs a management cluster that slipway up runs on this machine; without it, the provider runs as a Pod")
-	}
-	if i.Store == nil {
-		nodes := &metav1.PartialObjectMetadataList{}
-		nodes.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NodeList"))
-		if err := i.Client.List(ctx, nodes, client.Limit(1)); err == nil && len(nodes.Items) == 0 {
-			return nil, errors.New("the management cluster has no nodes for the provider's Pod; if slipway up runs it, repeat this on its machine with --program FILE")
-		}
-		return nil, nil
-	}
-	if path == "" && p.Previous == p.Version && len(running) > 0 {
-		path = i.Store.Find(&running[0])
-	}
-	if path == "" {
-		return nil, fmt.Errorf("slipway up has no nodes for the provider's Pod; add --program FILE with the program of %s %s, which is /manager in most images", p.Name, p.Version)
-	}
-	return program.Inspect(ctx, path)
-}
-
-func (i Installer) useProgram(p *Prepared, running []appsv1.Deployment) error {
-	if count := len(p.ofKind(deploymentKind)); count > 1 {
-		return fmt.Errorf("%s has %d Deployments, and --program replaces one; use a management cluster with nodes", p.Name, count)
-	}
-	ports, err := i.Store.ChoosePorts(running)
-	if err != nil {
-		return err
-	}
-	p.useLoopback(ports.Webhook)
-	withWebhooks := p.hasWebhooks()
-	return p.editManager(func(deployment *appsv1.Deployment, _ *corev1.Container) error {
-		return p.program.Adapt(deployment, ports, withWebhooks)
-	})
-}
-
 // Apply writes the objects, and deletes the ones that only the previous version had.
 func (i Installer) Apply(ctx context.Context, p *Prepared) error {
-	if p.program != nil {
-		if err := i.Store.Add(p.Name, p.program); err != nil {
+	for _, file := range p.files {
+		if err := i.Store.Add(p.Name, file); err != nil {
 			return err
 		}
 	}
@@ -251,7 +239,14 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 		return err
 	}
 	ordered := slices.SortedStableFunc(slices.Values(p.Objects), func(a, b *unstructured.Unstructured) int { return applyOrder[a.GetKind()] - applyOrder[b.GetKind()] })
-	if err := install.Apply(ctx, i.Config, ordered, i.Wrap); err != nil {
+	first := slices.IndexFunc(ordered, func(object *unstructured.Unstructured) bool { return object.GetKind() == deploymentKind })
+	if err := install.Apply(ctx, i.Config, ordered[:first], i.Wrap); err != nil {
+		return err
+	}
+	if err := i.awaitInjection(ctx, p.Components); err != nil {
+		return err
+	}
+	if err := install.Apply(ctx, i.Config, ordered[first:], i.Wrap); err != nil {
 		return err
 	}
 	if err := i.injectIntoExisting(ctx, p.Components); err != nil {
@@ -260,10 +255,10 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 	if err := i.deleteObjects(ctx, p.Namespace, p.Name, p.kinds, p.Objects); err != nil {
 		return err
 	}
-	if err := install.Apply(ctx, i.Config, []*unstructured.Unstructured{finished.Unstructured}, i.Wrap); err != nil || p.program == nil {
+	if err := install.Apply(ctx, i.Config, []*unstructured.Unstructured{finished.Unstructured}, i.Wrap); err != nil || i.Store == nil {
 		return err
 	}
-	return i.Store.RemoveExcept(p.Name, p.program)
+	return i.Store.RemoveExcept(p.Name, p.files...)
 }
 
 // applyOrder starts the provider after its rights and Secrets exist. Its webhooks are last, because they could refuse

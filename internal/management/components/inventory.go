@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // ClusterAPIVersion is the release of Cluster API whose format Slipway has. clusterctl needs it as the version of the
@@ -65,6 +66,16 @@ func (e entry) version() string {
 func (e entry) has(annotation string) bool {
 	_, found := e.GetAnnotations()[annotation]
 	return found
+}
+
+// upgradeCommand applies the installed release again.
+func (e entry) upgradeCommand() string {
+	place := e.GetAnnotations()[sourceAnnotation]
+	// The name also works with a mirror.
+	if repository, known := repositories[e.GetName()]; place == "" || known && strings.HasPrefix(place, "https://github.com/"+repository+"/") {
+		return shell.Command("slipway provider upgrade %s", e.GetName()+":"+e.version())
+	}
+	return shell.Command("slipway provider upgrade %s --name %s --version %s", place, e.GetName(), e.version())
 }
 
 // readInventory returns the entries in the order of their names.

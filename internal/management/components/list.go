@@ -42,6 +42,8 @@ type Provider struct {
 	// Message explains the health, and Output has the last words of a process that has ended.
 	Message string `json:"message,omitempty"`
 	Output  string `json:"output,omitempty"`
+
+	programMissing bool
 }
 
 // expiryWarning is within renewBefore, so that the advised command renews the certificates.
@@ -78,6 +80,10 @@ func List(ctx context.Context, c client.Client, now time.Time) ([]Provider, erro
 			if err := p.ReadHealth(ctx, c); err != nil {
 				return nil, err
 			}
+			if p.programMissing {
+				p.Message += "; to install it again, set the provider's variables on the machine of slipway up, and run (with --program FILE for a build of your own): " +
+					e.upgradeCommand()
+			}
 			if p.Message == "" && !expires.IsZero() && expires.Sub(now) < expiryWarning {
 				p.Message = "its certificates expire on " + expires.Format(time.DateOnly) + "; slipway provider upgrade renews them"
 			}
@@ -108,7 +114,7 @@ func (p *Provider) ReadHealth(ctx context.Context, reader client.Reader) error {
 		case !current:
 			p.Message = "Deployment " + d.Name + " is being updated"
 		case failure != nil && failure.Status == corev1.ConditionTrue:
-			p.Health, p.Output = Failed, failure.Message
+			p.Health, p.Output, p.programMissing = Failed, failure.Message, failure.Reason == program.ProgramMissing
 			return nil
 		case !program.IsProgram(&d):
 			if err := p.readPods(ctx, reader, &d); err != nil || p.Health == Failed {
@@ -127,6 +133,8 @@ func deploymentProblem(d *appsv1.Deployment) string {
 		return "Deployment " + d.Namespace + "/" + d.Name + " is scaled to 0"
 	case d.Status.AvailableReplicas > 0:
 		return ""
+	case program.IsSecondary(d) && available != nil:
+		return "Deployment " + d.Name + ": " + available.Message
 	case program.IsProgram(d) && available != nil:
 		return available.Message
 	default:

@@ -136,7 +136,7 @@ func (i Installer) Remove(ctx context.Context, name string, force bool) error {
 		return err
 	}
 	if i.Store != nil {
-		if err := i.Store.RemoveExcept(name, nil); err != nil {
+		if err := i.Store.RemoveExcept(name); err != nil {
 			return err
 		}
 	}

@@ -3,22 +3,29 @@
 package components
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/go-logr/logr"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/yaml"
@@ -28,6 +35,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/ports"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/provider/registry"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -251,16 +259,31 @@ func (s server) testProgram(t *testing.T, text string) {
 	must(t, os.WriteFile(path, []byte(script), 0o700))
 	home := filepath.Dir(s.cluster.KubeconfigPath())
 	s.Store = &program.Store{
-		Dir: t.TempDir(), Others: func() ([]appsv1.Deployment, error) { return nil, nil },
+		Dir: filepath.Join(t.TempDir(), "providers"), Others: func() ([]appsv1.Deployment, error) { return nil, nil },
 		FreePort: func(wanted int, taken ...int) (int, error) { return ports.Free(home, wanted, taken...) },
 	}
-	expectError(t, s.install(t, text, Source{}, Request{Program: path}), "has 2 Deployments")
-	text = strings.TrimPrefix(text, operator)
-	expectError(t, s.install(t, text, Source{}, Request{}), "add --program FILE")
-	must(t, s.install(t, text, Source{}, Request{Program: path}))
+	// The program replaces only the image of the provider's controllers.
+	images := registry.Start(t)
+	images.Push(t, "operator:v2.17.0", registry.Image(t, runtime.GOARCH, v1.Config{Cmd: []string{"/operator"}}, registry.Layer(t, "operator="+script)))
+	text = strings.Replace(text, "slipway.dev/operator", images.Host+"/operator", 1)
+	request := Request{Program: path, Progress: func(program.Origin, int64, int64) {}}
+	request.Approve = func(origins []program.Origin) error {
+		return fmt.Errorf("declined %d: %s", len(origins), origins[0].Program)
+	}
+	expectError(t, s.install(t, text, Source{}, request), "declined 1: /operator")
+	elsewhere := strings.Replace(text, "operator, namespace: rack-system", "operator, namespace: other", 1)
+	expectError(t, s.install(t, elsewhere, Source{}, request), "not in the provider's namespace")
+	s.expectListed(t, "[]")
+
+	// Earlier versions have replaced the Service in the CRDs that the provider creates.
+	const earlier = `{"spec": {"conversion": {"webhook": {"clientConfig": {"service": null, "url": "https://127.0.0.1:1/convert"}}}}}`
+	must(t, s.Client.Patch(t.Context(), parseObject(t, laterCRD), client.RawPatch(types.MergePatchType, []byte(earlier))))
+	request.Approve = func([]program.Origin) error { return nil }
+	must(t, s.install(t, text, Source{}, request))
+	must(t, s.install(t, text, Source{}, Request{Upgrade: true})) // both programs stay
 
 	address := fmt.Sprintf("https://127.0.0.1:%d/convert", s.deployment(t, "rack").Spec.Template.Spec.Containers[0].Ports[0].ContainerPort)
-	s.expectInjection(t, address)
+	s.expectInjection(t, "")
 	crd := parseObject(t, laterCRD)
 	must(t, s.Client.Get(t.Context(), client.ObjectKeyFromObject(crd), crd))
 	must(t, s.checkAuthority(t, crd, address))
@@ -269,8 +292,39 @@ func (s server) testProgram(t *testing.T, text string) {
 	must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
 	runner, ended := &program.Runner{Store: s.Store, Config: s.Config, Client: s.Client, Deployments: monitor.Deployments, Start: s.cluster.StartProgram}, make(chan struct{})
+	runner.ServiceSocket = s.cluster.ServiceSocket()
 	go func() { _ = monitor.Start(ctx) }()
 	go func() { runner.Run(ctx); close(ended) }()
 	defer func() { stop(); <-ended }()
+	s.expectListed(t, "Failed Deployment operator: its program has ended (exit status 3) and is restarted")
+	must(t, s.Client.Delete(t.Context(), s.deployment(t, "operator")))
 	s.expectListed(t, "Failed its program has ended (exit status 3) and is restarted token valid, ca.crt tls.crt tls.key")
+	s.testSocket(t)
+}
+
+// testSocket checks that the socket of the API server leads to a server only after a Service names it.
+func (s server) testSocket(t *testing.T) {
+	other := httptest.NewServer(http.NotFoundHandler())
+	defer other.Close()
+	_, port, _ := net.SplitHostPort(other.Listener.Addr().String())
+	connect := func(host string) int {
+		connection, err := net.Dial("unix", s.cluster.ServiceSocket())
+		must(t, err)
+		defer connection.Close()
+		fmt.Fprintf(connection, "CONNECT %s:%s HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", host, port)
+		response, err := http.ReadResponse(bufio.NewReader(connection), &http.Request{Method: http.MethodConnect})
+		must(t, err)
+		return response.StatusCode
+	}
+	service := &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "rack-system", Name: "other", Annotations: map[string]string{"slipway.dev/loopback-port": port}},
+		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 443}}},
+	}
+	must(t, s.Client.Create(t.Context(), service))
+	got := []int{connect("localhost"), connect(service.Spec.ClusterIP)}
+	service.Spec = corev1.ServiceSpec{Type: corev1.ServiceTypeExternalName, ExternalName: "localhost"}
+	must(t, s.Client.Update(t.Context(), service))
+	if got = append(got, connect("localhost")); !slices.Equal(got, []int{503, 503, 200}) {
+		t.Errorf("the answers are %v", got)
+	}
 }

@@ -59,7 +59,8 @@ type Config struct {
 	// variables are the other settings at the top of the file, by their names in lower case.
 	variables map[string]string
 	// urls has the components of providers by their full names.
-	urls map[string]string
+	urls   map[string]string
+	images map[string]imageOverride
 }
 
 // ReadConfig reads the file from the first of clusterctl's places that has it, if any.
@@ -95,6 +96,9 @@ func parseConfig(text []byte) (Config, error) {
 		default:
 			config.variables[strings.ToLower(name)] = fmt.Sprint(value)
 		}
+	}
+	if config.images, err = parseImageOverrides(settings["images"]); err != nil {
+		return Config{}, err
 	}
 	providers, _ := settings["providers"].([]any)
 	for _, one := range providers {

@@ -34,6 +34,16 @@ anonymous:
   - path: /healthz
 `
 
+// egressConfig takes the name of a socket. Without nodes, nothing else routes the address of a Service.
+const egressConfig = `apiVersion: apiserver.k8s.io/v1beta1
+kind: EgressSelectorConfiguration
+egressSelections:
+- name: cluster
+  connection:
+    proxyProtocol: HTTPConnect
+    transport: {uds: {udsName: %q}}
+`
+
 // disabledAdmissionPlugins are default plugins that a cluster without nodes and pods does not need.
 // ServiceAccount and the storage protection wait for controllers that do not run here, or add
 // finalizers for them. The others only concern pods, and each costs an informer.
@@ -72,6 +82,7 @@ func apiServerArguments(listen net.IP, port, etcdPort int, url string) []string 
 		"--etcd-compaction-interval=5m",
 		supervisor.IdentifyingArguments[supervisor.APIServerName],
 		"--authentication-config=" + datadir.AuthenticationFile,
+		"--egress-selector-config-file=" + datadir.EgressFile,
 		"--authorization-mode=RBAC",
 		// New tokens name the first issuer, so they outlast a change of the address. Older tokens name the URL.
 		"--service-account-issuer=https://kubernetes.default.svc",

@@ -158,7 +158,7 @@ func testRestored(t *testing.T, m *ManagementCluster, kept, lost *corev1.Secret)
 // each start.
 func checkAllFilesListed(t *testing.T, home datadir.Dir) {
 	t.Helper()
-	madeAgain := []string{"etcd", "kubeconfig", "lock", "logs", "state.json", datadir.AuthenticationFile, datadir.BackupResultFile}
+	madeAgain := []string{"etcd", "kubeconfig", "lock", "logs", "state.json", datadir.AuthenticationFile, datadir.EgressFile, datadir.BackupResultFile}
 	entries, err := os.ReadDir(string(home))
 	if err != nil {
 		t.Fatal(err)

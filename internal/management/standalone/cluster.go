@@ -84,6 +84,8 @@ const (
 
 // ManagementCluster is a running management cluster. This process supervises it.
 type ManagementCluster struct {
+	serviceSocket string
+
 	options  Options
 	home     datadir.Dir
 	listen   net.IP
@@ -339,6 +341,9 @@ func (m *ManagementCluster) ImageStorePath() string { return m.home.Path(datadir
 func (m *ManagementCluster) StartProgram(options supervisor.ProgramOptions) (*supervisor.Program, error) {
 	return supervisor.StartProgram(m.home, options, m.options.Log)
 }
+
+// ServiceSocket is the Unix socket on which the API server asks for its connections to Services, by HTTP CONNECT.
+func (m *ManagementCluster) ServiceSocket() string { return m.serviceSocket }
 
 // saveSettings records the settings. Until the start has succeeded, the file keeps the previous address, ports and
 // disabled parts: a start without flags must not repeat a failure, also if the process is killed.

@@ -4,6 +4,7 @@ package standalone
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -89,6 +90,11 @@ func (m *ManagementCluster) ensureCredentials(context.Context) (string, error) {
 		return "", err
 	}
 	if err := datadir.WriteFile(m.home.Path(datadir.AuthenticationFile), []byte(authenticationConfig), 0o600); err != nil {
+		return "", err
+	}
+	// An abstract socket needs no file, and no other user can guess this name before it is in use.
+	m.serviceSocket = "@slipway-" + rand.Text()
+	if err := datadir.WriteFile(m.home.Path(datadir.EgressFile), fmt.Appendf(nil, egressConfig, m.serviceSocket), 0o600); err != nil {
 		return "", err
 	}
 	if err := pki.WriteControllerManagerKubeconfig(m.home, m.url); err != nil {

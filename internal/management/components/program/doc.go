@@ -3,6 +3,6 @@
 // Package program runs providers beside slipway up, which has no nodes.
 //
 // The provider's Deployment stays the description of its process, so kubectl edit, scale and rollout restart work. An
-// annotation names a program in the data directory that replaces the image. Runner does the work of a kubelet for such
+// annotation names the programs in the data directory that replace the images. Runner does the work of a kubelet for such
 // Deployments, without any isolation, and reports in their status.
 package program

@@ -3,6 +3,7 @@
 package program
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/internal/management/components/image"
 )
 
 func must(t *testing.T, err error) {
@@ -37,7 +40,7 @@ func writeFile(t *testing.T, content string, mode os.FileMode) string {
 // inspect returns a program that prints this help, as Go's package flag does.
 func inspect(t *testing.T, help string) *File {
 	t.Helper()
-	file, err := Inspect(t.Context(), writeFile(t, "#!/bin/sh\ncat >&2 <<END\n"+help+"\nEND\nexit 2\n", 0o700))
+	file, err := Open(writeFile(t, "#!/bin/sh\ncat >&2 <<END\n"+help+"\nEND\nexit 2\n", 0o700))
 	must(t, err)
 	return file
 }
@@ -51,7 +54,7 @@ func deploymentWith(t *testing.T, pod string) *appsv1.Deployment {
 	return d
 }
 
-func TestInspectRefusals(t *testing.T) {
+func TestOpenRefusals(t *testing.T) {
 	for path, want := range map[string]string{
 		t.TempDir():                        "is not a file",
 		filepath.Join(t.TempDir(), "none"): "no such file",
@@ -59,15 +62,17 @@ func TestInspectRefusals(t *testing.T) {
 		writeFile(t, "MZ\x90", 0o700):      "not a program for Linux",
 		writeFile(t, "#!/bin/sh\n", 0o600): "chmod +x",
 	} {
-		_, err := Inspect(t.Context(), path)
+		_, err := Open(path)
 		expectError(t, err, want)
 	}
 }
 
-func TestInspectReadsFlagsWithoutCredentials(t *testing.T) {
+func TestHelpRunsWithoutCredentials(t *testing.T) {
 	t.Setenv("RACK_TOKEN", "leaked")
 	file := inspect(t, "Usage:\n  -webhook-port int\n  -v, --verbosity Level\n      --health-addr string   like --other\n  --token-$RACK_TOKEN")
-	if diff := cmp.Diff([]string{"webhook-port", "verbosity", "health-addr", "token-"}, file.flags); diff != "" {
+	flags, err := file.readFlags(t.Context())
+	must(t, err)
+	if diff := cmp.Diff(flagNames{"webhook-port", "verbosity", "health-addr", "token-"}, flags); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -82,7 +87,7 @@ containers:
   readinessProbe: {httpGet: {path: /readyz, port: 9440}}
   livenessProbe: {exec: {command: [check]}}`
 	ports, d := Ports{Webhook: 1001, Health: 1002}, deploymentWith(t, published)
-	must(t, inspect(t, " -webhook-port\n -leader-elect\n -metrics-addr\n -health-probe-bind-address").Adapt(d, ports, true))
+	must(t, adapt(t, inspect(t, " -webhook-port\n -leader-elect\n -metrics-addr\n -health-probe-bind-address"), d, ports, true))
 	want := deploymentWith(t, `
 containers:
 - name: manager
@@ -94,10 +99,37 @@ containers:
 	}
 
 	plain, d := inspect(t, ""), deploymentWith(t, published)
-	must(t, plain.Adapt(d, ports, false))
+	must(t, adapt(t, plain, d, ports, false))
 	if diff := cmp.Diff(deploymentWith(t, "containers: [{name: manager, args: [--leader-elect]}]").Spec.Template.Spec, d.Spec.Template.Spec); diff != "" {
 		t.Errorf("a program without flags: %s", diff)
 	}
-	expectError(t, plain.Adapt(deploymentWith(t, published), ports, true), "no flag --webhook-port")
-	expectError(t, plain.Adapt(deploymentWith(t, published+"\ninitContainers: [{name: first}]"), ports, false), "has init containers")
+	expectError(t, adapt(t, plain, deploymentWith(t, published), ports, true), "no flag --webhook-port")
+	expectError(t, Check(deploymentWith(t, published+"\ninitContainers: [{name: first, restartPolicy: Always}]")), "has the sidecar first")
+	foreign, err := Open(writeFile(t, "#!/no/such/shell\n", 0o700))
+	must(t, err)
+	expectError(t, adapt(t, foreign, d, ports, false), "an interpreter that this machine lacks")
+}
+
+func adapt(t *testing.T, file *File, d *appsv1.Deployment, ports Ports, withWebhooks bool) error {
+	return Adapt(t.Context(), d, Process{Files: []*File{file}, Ports: ports, WithWebhooks: withWebhooks})
+}
+
+func TestCommandOfImage(t *testing.T) {
+	both, onlyCmd := image.Image{Entrypoint: []string{"/entry", "run"}, Cmd: []string{"default"}}, image.Image{Cmd: []string{"/cmd", "a"}}
+	for _, test := range []struct {
+		image           image.Image
+		container, want string
+	}{
+		{both, "{}", "/entry [/entry run] [default]"}, {both, "{args: [own]}", "/entry [/entry run] [own]"}, {both, "{command: [/own]}", "/own [/own] []"},
+		{onlyCmd, "{}", "/cmd [/cmd] [a]"}, {onlyCmd, "{args: [/own, b]}", "/own [/own] [b]"},
+	} {
+		c := Containers(deploymentWith(t, "containers: ["+test.container+"]"))[0]
+		file, err := FromImage(test.image, c)
+		must(t, err)
+		if got := fmt.Sprintf("%s %v %v", file.Origin.Program, c.Command, c.Args); got != test.want {
+			t.Errorf("%s: got %s, want %s", test.container, got, test.want)
+		}
+	}
+	_, err := FromImage(image.Image{}, Containers(deploymentWith(t, "containers: [{}]"))[0])
+	expectError(t, err, "has no entrypoint")
 }

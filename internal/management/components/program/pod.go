@@ -39,9 +39,13 @@ type pod struct {
 	client     client.Client
 	deployment *appsv1.Deployment
 	root       string
+	// init selects an init container in place of the main one.
+	init *corev1.Container
 }
 
-func (p pod) container() *corev1.Container { return Manager(&p.deployment.Spec.Template.Spec) }
+func (p pod) container() *corev1.Container {
+	return cmp.Or(p.init, Manager(&p.deployment.Spec.Template.Spec))
+}
 
 func (p pod) local(inContainer string) string {
 	return filepath.Join(p.root, path.Clean("/"+inContainer))
@@ -90,35 +94,71 @@ func (p pod) writeVolumes(ctx context.Context) error {
 		if i < 0 {
 			continue // the API server refuses this
 		}
-		var values map[string][]byte
-		var items []corev1.KeyToPath
+		sources := sourcesOf(volumes[i])
 		var err error
-		if source := volumes[i].Secret; source != nil {
-			values, err = p.data(ctx, true, source.SecretName, source.Optional)
-			items = source.Items
-		} else if source := volumes[i].ConfigMap; source != nil {
-			values, err = p.data(ctx, false, source.Name, source.Optional)
-			items = source.Items
-		}
-		if err == nil && (mount.SubPath == "" || values == nil) {
+		if mount.SubPath == "" || len(sources) == 0 {
 			err = os.MkdirAll(p.local(mount.MountPath), 0o700)
 		}
-		for key, content := range values {
-			name := key
-			if j := slices.IndexFunc(items, func(item corev1.KeyToPath) bool { return item.Key == key }); j >= 0 {
-				name = items[j].Path
-			} else if len(items) > 0 {
-				continue
-			}
-			if mount.SubPath == "" || mount.SubPath == name {
-				err = errors.Join(err, writeIfChanged(p.local(path.Join(mount.MountPath, strings.TrimPrefix(name, mount.SubPath))), content))
-			}
+		for _, source := range sources {
+			err = errors.Join(err, p.writeSource(ctx, mount, source))
 		}
 		if err != nil {
 			return fmt.Errorf("volume %s: %w", mount.Name, err)
 		}
 	}
 	return nil
+}
+
+// sourcesOf returns a volume in the form of a projected one.
+func sourcesOf(volume corev1.Volume) []corev1.VolumeProjection {
+	switch secret, configMap := volume.Secret, volume.ConfigMap; {
+	case secret != nil:
+		name := corev1.LocalObjectReference{Name: secret.SecretName}
+		return []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{LocalObjectReference: name, Items: secret.Items, Optional: secret.Optional}}}
+	case configMap != nil:
+		name := configMap.LocalObjectReference
+		return []corev1.VolumeProjection{{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: name, Items: configMap.Items, Optional: configMap.Optional}}}
+	case volume.Projected != nil:
+		return volume.Projected.Sources
+	}
+	return nil
+}
+
+func (p pod) writeSource(ctx context.Context, mount corev1.VolumeMount, source corev1.VolumeProjection) (err error) {
+	target := func(name string) string {
+		return p.local(path.Join(mount.MountPath, strings.TrimPrefix(name, mount.SubPath)))
+	}
+	var values map[string][]byte
+	var items []corev1.KeyToPath
+	switch token := source.ServiceAccountToken; {
+	case source.Secret != nil:
+		values, err = p.data(ctx, true, source.Secret.Name, source.Secret.Optional)
+		items = source.Secret.Items
+	case source.ConfigMap != nil:
+		values, err = p.data(ctx, false, source.ConfigMap.Name, source.ConfigMap.Optional)
+		items = source.ConfigMap.Items
+	case token != nil:
+		lifetime := time.Duration(ptr.Deref(token.ExpirationSeconds, 3600)) * time.Second
+		if info, err := os.Stat(target(token.Path)); err == nil && time.Since(info.ModTime()).Abs() < lifetime/2 {
+			return nil
+		}
+		values = map[string][]byte{}
+		if values[token.Path], err = p.newToken(ctx, token.Audience, lifetime); err != nil {
+			return err
+		}
+	}
+	for key, content := range values {
+		name := key
+		if j := slices.IndexFunc(items, func(item corev1.KeyToPath) bool { return item.Key == key }); j >= 0 {
+			name = items[j].Path
+		} else if len(items) > 0 {
+			continue
+		}
+		if mount.SubPath == "" || mount.SubPath == name {
+			err = errors.Join(err, writeIfChanged(target(name), content))
+		}
+	}
+	return err
 }
 
 func writeIfChanged(name string, content []byte) error {
@@ -131,28 +171,40 @@ func writeIfChanged(name string, content []byte) error {
 	return files.Replace(name, content, 0o600)
 }
 
-// writeCredentials gives the process the rights of its service account only. Clients read the token again by themselves.
-func (p pod) writeCredentials(ctx context.Context, server *rest.Config) error {
+// newToken returns a token of the Pod's service account; without an audience, for the API server.
+func (p pod) newToken(ctx context.Context, audience string, lifetime time.Duration) ([]byte, error) {
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{
 		Namespace: p.deployment.Namespace, Name: cmp.Or(p.deployment.Spec.Template.Spec.ServiceAccountName, "default"),
 	}}
 	if account.Name == "default" {
 		// No controller of slipway up creates it.
 		if err := p.client.Create(ctx, account.DeepCopy()); client.IgnoreAlreadyExists(err) != nil {
-			return fmt.Errorf("create service account default: %w", err)
+			return nil, fmt.Errorf("create service account default: %w", err)
 		}
 	}
-	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(tokenLifetime.Seconds()))}}
+	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(lifetime.Seconds()))}}
+	if audience != "" {
+		request.Spec.Audiences = []string{audience}
+	}
 	if err := p.client.SubResource("token").Create(ctx, account, request); err != nil {
-		return fmt.Errorf("create a token of service account %s: %w", account.Name, err)
+		return nil, fmt.Errorf("create a token of service account %s: %w", account.Name, err)
+	}
+	return []byte(request.Status.Token), nil
+}
+
+// writeCredentials gives the process the rights of its service account only. Clients read the token again by themselves.
+func (p pod) writeCredentials(ctx context.Context, server *rest.Config) error {
+	token, err := p.newToken(ctx, "", tokenLifetime)
+	if err != nil {
+		return err
 	}
 	kubeconfig, err := clientcmd.Write(clientcmdapi.Config{
 		Clusters:       map[string]*clientcmdapi.Cluster{"slipway": {Server: server.Host, CertificateAuthority: server.CAFile, CertificateAuthorityData: server.CAData}},
 		AuthInfos:      map[string]*clientcmdapi.AuthInfo{"slipway": {TokenFile: p.local("token")}},
-		Contexts:       map[string]*clientcmdapi.Context{"slipway": {Cluster: "slipway", AuthInfo: "slipway", Namespace: account.Namespace}},
+		Contexts:       map[string]*clientcmdapi.Context{"slipway": {Cluster: "slipway", AuthInfo: "slipway", Namespace: p.deployment.Namespace}},
 		CurrentContext: "slipway",
 	})
-	return errors.Join(err, writeIfChanged(p.local("token"), []byte(request.Status.Token)), writeIfChanged(p.local("kubeconfig"), kubeconfig), os.MkdirAll(p.local("tmp"), 0o700))
+	return errors.Join(err, writeIfChanged(p.local("token"), token), writeIfChanged(p.local("kubeconfig"), kubeconfig), os.MkdirAll(p.local("tmp"), 0o700))
 }
 
 // inherited are the variables of slipway up that a provider needs to reach its cloud. It gets no others, such as the

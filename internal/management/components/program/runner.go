@@ -18,7 +18,7 @@ import (
 
 const interval = 500 * time.Millisecond
 
-// Runner keeps one process for each provider whose Deployment names a program.
+// Runner keeps one process for each Deployment of a provider that names a program.
 type Runner struct {
 	Store *Store
 	// Config and Client have the rights of an administrator.
@@ -28,25 +28,32 @@ type Runner struct {
 	Deployments func() []*appsv1.Deployment
 	// Start starts a supervised process.
 	Start func(supervisor.ProgramOptions) (*supervisor.Program, error)
-	Log   logr.Logger
+	// ServiceSocket is where the API server asks for connections to Services.
+	ServiceSocket string
+	Log           logr.Logger
 }
 
 // Run returns when the context has ended and all processes have stopped.
 func (r *Runner) Run(ctx context.Context) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
+	workers.Go(func() {
+		if err := r.serveServices(ctx); err != nil {
+			r.Log.Error(err, "the API server cannot reach Services")
+		}
+	})
 	var running sync.Map
 	for tick := time.Tick(interval); ; {
 		for _, deployment := range r.Deployments() {
-			name := deployment.Labels[clusterv1.ProviderNameLabel]
+			name := processName(deployment)
 			if !IsProgram(deployment) {
 				continue
 			}
 			if _, exists := running.LoadOrStore(name, true); !exists {
-				// Each provider has its own goroutine, so that one that hangs delays no other.
+				// Each process has its own goroutine, so that one that hangs delays no other.
 				workers.Go(func() {
 					defer running.Delete(name)
-					(&worker{Runner: r, provider: name}).run(ctx)
+					(&worker{Runner: r, name: name, provider: deployment.Labels[clusterv1.ProviderNameLabel]}).run(ctx)
 				})
 			}
 		}
@@ -58,10 +65,18 @@ func (r *Runner) Run(ctx context.Context) {
 	}
 }
 
-// deploymentOf returns nil if the provider has no program.
-func (r *Runner) deploymentOf(provider string) *appsv1.Deployment {
+// processName is also the name of the log. The name of a provider has no dot.
+func processName(deployment *appsv1.Deployment) string {
+	if IsSecondary(deployment) {
+		return deployment.Labels[clusterv1.ProviderNameLabel] + "." + deployment.Name
+	}
+	return deployment.Labels[clusterv1.ProviderNameLabel]
+}
+
+// deploymentOf returns nil if no Deployment has this process.
+func (r *Runner) deploymentOf(name string) *appsv1.Deployment {
 	for _, deployment := range r.Deployments() {
-		if deployment.Labels[clusterv1.ProviderNameLabel] == provider && IsProgram(deployment) {
+		if IsProgram(deployment) && processName(deployment) == name {
 			return deployment
 		}
 	}

@@ -7,10 +7,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -19,12 +20,12 @@ import (
 	"github.com/slipway-project/slipway/internal/system/files"
 )
 
-// filesFolder holds the volumes and credentials of the running process.
+// filesFolder holds the volumes and credentials of the running process; those of a further Deployment have its name after a dot.
 const filesFolder = "files"
 
 var checksumPattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// Store is a folder with a folder for each provider, which contains its programs under their checksums. Only the owner of
+// Store is a folder with a folder for each provider, which contains its programs under their keys. Only the owner of
 // the data directory can add programs: a Deployment can merely select one.
 type Store struct {
 	Dir string
@@ -42,56 +43,73 @@ func (s *Store) folder(provider string) string {
 	return filepath.Join(s.Dir, provider)
 }
 
-// Find returns the path of a Deployment's program; empty if the store does not have it.
+// Find returns the path of a Deployment's main program; empty if the store does not have it.
 func (s *Store) Find(deployment *appsv1.Deployment) string {
-	folder, checksum := s.folder(deployment.Labels[clusterv1.ProviderNameLabel]), deployment.Spec.Template.Annotations[checksumAnnotation]
-	if folder == "" || !checksumPattern.MatchString(checksum) {
-		return ""
-	}
-	if _, err := os.Stat(filepath.Join(folder, checksum)); err != nil {
-		return ""
-	}
-	return filepath.Join(folder, checksum)
+	return s.find(deployment.Labels[clusterv1.ProviderNameLabel], keysOf(deployment)[0])
 }
 
-// Add copies a program, so that the user's file can change or go away.
+func (s *Store) find(provider, key string) string {
+	folder := s.folder(provider)
+	if folder == "" || !checksumPattern.MatchString(key) {
+		return ""
+	}
+	if _, err := os.Stat(filepath.Join(folder, key)); err != nil {
+		return ""
+	}
+	return filepath.Join(folder, key)
+}
+
+// Add records the origin of a downloaded program. It copies a program of the user, so that the file can change or be deleted.
 func (s *Store) Add(provider string, file *File) error {
+	if file.Origin != nil {
+		if err := s.moveIn(provider, file); err != nil {
+			return err
+		}
+		return s.changeOrigins(provider, func(origins []Origin) []Origin {
+			return append(slices.DeleteFunc(origins, file.Origin.Same), *file.Origin)
+		})
+	}
 	content, err := os.ReadFile(file.path)
 	if err != nil {
 		return err
 	}
-	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != file.checksum {
+	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != file.key {
 		return fmt.Errorf("%s changed during the installation; repeat the command", file.path)
 	}
 	if err := os.MkdirAll(s.folder(provider), 0o700); err != nil {
 		return err
 	}
-	return files.Replace(filepath.Join(s.folder(provider), file.checksum), content, 0o700)
+	return files.Replace(filepath.Join(s.folder(provider), file.key), content, 0o700)
 }
 
-// RemoveExcept deletes the other programs of a provider; without a file to keep, its whole folder.
-func (s *Store) RemoveExcept(provider string, keep *File) error {
-	if keep == nil {
+// RemoveExcept deletes the other programs of a provider with their origins; without a file to keep, its whole folder.
+func (s *Store) RemoveExcept(provider string, keep ...*File) error {
+	isKept := func(key string) bool { return slices.ContainsFunc(keep, func(f *File) bool { return f.key == key }) }
+	err := s.changeOrigins(provider, func(origins []Origin) []Origin {
+		return slices.DeleteFunc(origins, func(o Origin) bool { return !isKept(o.key()) })
+	})
+	if err != nil {
+		return err
+	}
+	if len(keep) == 0 {
 		return os.RemoveAll(s.folder(provider))
 	}
 	entries, err := os.ReadDir(s.folder(provider))
 	for _, entry := range entries {
-		if entry.Name() != keep.checksum && entry.Name() != filesFolder {
-			if removed := os.Remove(filepath.Join(s.folder(provider), entry.Name())); !errors.Is(removed, fs.ErrNotExist) {
-				err = errors.Join(err, removed)
-			}
+		if name, _, _ := strings.Cut(entry.Name(), "."); !isKept(name) && name != filesFolder {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(s.folder(provider), entry.Name())))
 		}
 	}
 	return err
 }
 
-// ChoosePorts keeps the ports of a provider's installed Deployments, unless another process has taken them.
-func (s *Store) ChoosePorts(installed []appsv1.Deployment) (Ports, error) {
+// ChoosePorts keeps the ports of an installed Deployment, if there is one, unless another process has taken them.
+func (s *Store) ChoosePorts(installed []appsv1.Deployment, taken ...int) (Ports, error) {
 	others, err := s.Others()
 	if err != nil {
 		return Ports{}, err
 	}
-	var taken []int
+	taken = slices.Clone(taken)
 	for _, other := range others {
 		if IsProgram(&other) && (len(installed) == 0 || other.UID != installed[0].UID) {
 			taken = append(taken, portOf(&other, webhookPortName), portOf(&other, healthPortName))

@@ -19,31 +19,31 @@ func running(t *testing.T, file *File, ports Ports) *appsv1.Deployment {
 	t.Helper()
 	d := deploymentWith(t, "containers: [{name: manager}]")
 	d.UID = types.UID(rune(ports.Webhook))
-	must(t, file.Adapt(d, ports, true))
+	must(t, adapt(t, file, d, ports, true))
 	return d
 }
 
 func TestStoreKeepsCopies(t *testing.T) {
-	store, old, next := &Store{Dir: t.TempDir()}, inspect(t, " -webhook-port old"), inspect(t, " -webhook-port next")
+	store, old, next := &Store{Dir: t.TempDir() + "/providers"}, inspect(t, " -webhook-port old"), inspect(t, " -webhook-port next")
+	d, previous := running(t, next, Ports{}), running(t, old, Ports{})
 	for _, file := range []*File{old, next} {
 		must(t, store.Add(provider, file))
 		must(t, os.WriteFile(file.path, []byte("changed"), 0o700))
 	}
 	expectError(t, store.Add(provider, next), "changed during the installation")
 	must(t, store.RemoveExcept(provider, next))
-	d := running(t, next, Ports{})
-	if checksum, err := checkFile(store.Find(d)); checksum != next.checksum || store.Find(running(t, old, Ports{})) != "" {
+	if checksum, err := checkFile(store.Find(d), ""); checksum != next.key || store.Find(previous) != "" {
 		t.Errorf("want only the next program, got %q, %v", checksum, err)
 	}
 
 	// A Deployment selects nothing outside the folder of its provider.
 	byName, byChecksum := d.DeepCopy(), d.DeepCopy()
 	byName.Labels[clusterv1.ProviderNameLabel] = "other/../" + provider
-	byChecksum.Spec.Template.Annotations[checksumAnnotation] = "../" + provider + "/" + next.checksum
+	byChecksum.Spec.Template.Annotations[checksumAnnotation] = "../" + provider + "/" + next.key
 	if found := store.Find(byName) + store.Find(byChecksum); found != "" {
 		t.Errorf("found %s", found)
 	}
-	if must(t, store.RemoveExcept(provider, nil)); store.Find(d) != "" {
+	if must(t, store.RemoveExcept(provider)); store.Find(d) != "" {
 		t.Error("the program stays after the removal")
 	}
 }

@@ -41,10 +41,12 @@ const (
 	refreshInterval = 30 * time.Second
 )
 
-// worker runs the program of one provider.
+// worker runs the programs of one Deployment.
 type worker struct {
 	*Runner
-	provider string
+	provider, name string
+
+	download, initialization task
 
 	process *supervisor.Program
 	// uid and template are the ones that the files and the process were made for.
@@ -68,13 +70,13 @@ type health struct {
 func (w *worker) run(ctx context.Context) {
 	defer w.stop(ctx)
 	for tick := time.Tick(interval); ; {
-		deployment := w.deploymentOf(w.provider)
+		deployment := w.deploymentOf(w.name)
 		if deployment == nil {
 			return
 		}
 		step, cancel := context.WithTimeout(ctx, time.Minute)
 		if err := w.report(step, deployment, w.sync(step, deployment)); err != nil && ctx.Err() == nil {
-			w.Log.V(1).Info("cannot report the state of a provider", "provider", w.provider, "cause", err.Error())
+			w.Log.V(1).Info("cannot report the state of a provider", "provider", w.name, "cause", err.Error())
 		}
 		cancel()
 		select {
@@ -85,39 +87,62 @@ func (w *worker) run(ctx context.Context) {
 	}
 }
 
-func (w *worker) root() string { return filepath.Join(w.Store.folder(w.provider), filesFolder) }
+func (w *worker) root() string {
+	return filepath.Join(w.Store.folder(w.provider), filesFolder+strings.TrimPrefix(w.name, w.provider))
+}
 
 // stop also removes the credentials of the process.
 func (w *worker) stop(ctx context.Context) {
 	if w.uid == "" {
 		return
 	}
+	w.download.reset()
+	w.initialization.reset()
 	var err error
 	if w.process != nil {
 		err = w.process.Stop(context.WithoutCancel(ctx))
 	}
 	if err := cmp.Or(err, os.RemoveAll(w.root())); err != nil {
-		w.Log.Error(err, "cannot stop a provider", "provider", w.provider)
+		w.Log.Error(err, "cannot stop a provider", "provider", w.name)
 	}
-	*w = worker{Runner: w.Runner, provider: w.provider}
+	*w = worker{Runner: w.Runner, provider: w.provider, name: w.name}
 }
 
 func (w *worker) sync(ctx context.Context, deployment *appsv1.Deployment) health {
 	off := deployment.Spec.Replicas != nil && *deployment.Spec.Replicas == 0
-	if off || w.uid != deployment.UID || !reflect.DeepEqual(w.template, deployment.Spec.Template) {
+	var paths []string
+	keys := keysOf(deployment)
+	for _, key := range keys {
+		paths = append(paths, w.Store.find(w.provider, key))
+	}
+	missing := slices.Index(paths, "")
+	lost := missing >= 0 && w.process != nil && !w.process.State().Running
+	if off || lost || w.uid != deployment.UID || !reflect.DeepEqual(w.template, deployment.Spec.Template) {
 		w.stop(ctx)
 	}
-	path := w.Store.Find(deployment)
 	switch {
 	case off:
 		return health{reason: "ScaledToZero", message: "its Deployment is scaled to 0"}
-	case path == "" && w.process == nil:
-		return health{reason: "ProgramMissing", failed: true, message: "its program is not in the data directory, as after a restore; install it again with --program"}
+	case w.Store.folder(w.provider) == "":
+		return health{reason: ProgramMissing, failed: true, message: "its name is invalid"}
+	case w.uid == "":
+		w.uid, w.template = deployment.UID, *deployment.Spec.Template.DeepCopy()
 	}
-	if err := w.start(ctx, pod{client: w.Client, deployment: deployment, root: w.root()}, path); err != nil && w.process == nil {
+	if missing >= 0 && w.process == nil {
+		return w.fetch(ctx, keys[missing])
+	}
+	w.download.reset()
+	runner, root := w.Runner, w.root()
+	if !w.initialization.poll(ctx, func(ctx context.Context) error { return runner.initialize(ctx, deployment, root, paths) }) {
+		if err := w.initialization.failure; err != nil {
+			return health{reason: "StartFailed", message: "its program cannot be started", failed: true, output: err.Error()}
+		}
+		return health{reason: "Starting", message: "its program is starting"}
+	}
+	if err := w.start(ctx, pod{client: w.Client, deployment: deployment, root: root}, paths[0]); err != nil && w.process == nil {
 		return health{reason: "StartFailed", message: "its program cannot be started", failed: true, output: err.Error()}
 	} else if err != nil && ctx.Err() == nil {
-		w.Log.Error(err, "cannot update the files of a provider", "provider", w.provider)
+		w.Log.Error(err, "cannot update the files of a provider", "provider", w.name)
 	}
 	return w.check(ctx, deployment)
 }
@@ -129,7 +154,6 @@ func (w *worker) start(ctx context.Context, p pod, path string) error {
 		return nil
 	}
 	w.refreshed = now
-	w.uid, w.template = p.deployment.UID, *p.deployment.Spec.Template.DeepCopy()
 	if now.Sub(w.tokenIssued).Abs() > tokenLifetime/4 {
 		if err := p.writeCredentials(ctx, w.Config); err != nil {
 			return err
@@ -143,7 +167,7 @@ func (w *worker) start(ctx context.Context, p pod, path string) error {
 	if err != nil {
 		return err
 	}
-	w.process, err = w.Start(supervisor.ProgramOptions{Name: w.provider, Path: path, Dir: p.root, Arguments: arguments, Environment: environment})
+	w.process, err = w.Start(supervisor.ProgramOptions{Name: w.name, Path: path, Dir: p.root, Arguments: arguments, Environment: environment})
 	return err
 }
 
@@ -155,11 +179,15 @@ func (w *worker) check(ctx context.Context, deployment *appsv1.Deployment) healt
 	}
 	lastLines := strings.Join(append(state.LastLines, "log: "+state.Log), "\n")
 	wasReady := state.Running && w.ready.After(state.Since)
+	patience := silentAfter
+	if probe := Manager(&deployment.Spec.Template.Spec).ReadinessProbe; probe != nil {
+		patience += time.Duration(probe.InitialDelaySeconds) * time.Second
+	}
 	switch {
 	case wasReady && (w.probeProblem == "" || time.Since(w.ready) < probeInterval+unreadyAfter):
 		w.restartsWhenReady = state.Restarts
 		return health{}
-	case wasReady || state.Running && time.Since(state.Since) > silentAfter:
+	case wasReady || state.Running && time.Since(state.Since) > patience:
 		return health{reason: "NotAnswering", message: "its program runs, but " + w.probeProblem, failed: true, output: "log: " + state.Log}
 	case state.LastExit != "":
 		return health{reason: "ProgramEnded", message: "its program has ended (" + state.LastExit + ") and is restarted", failed: crashing, output: lastLines}
@@ -186,7 +214,7 @@ func (w *worker) probe(ctx context.Context, deployment *appsv1.Deployment, state
 	}
 	started := state.Since.Add(time.Duration(liveness.InitialDelaySeconds) * time.Second)
 	if time.Since(slices.MaxFunc([]time.Time{w.alive, started}, time.Time.Compare)) > time.Duration(liveness.PeriodSeconds)*time.Duration(liveness.FailureThreshold)*time.Second {
-		w.Log.Error(nil, "the liveness probe of a provider fails, so it is restarted", "provider", w.provider)
+		w.Log.Error(nil, "the liveness probe of a provider fails, so it is restarted", "provider", w.name)
 		w.process.Kill()
 	}
 }

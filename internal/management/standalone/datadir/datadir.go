@@ -172,9 +172,9 @@ func (d Dir) Create() (Dir, error) {
 }
 
 // ReplacedFiles are replaced as a whole, like the files in pki/. Only the record of crashes changes in place.
-var ReplacedFiles = []string{"state.json", "settings.json", "kubeconfig", "encryption.yaml", AuthenticationFile,
+var ReplacedFiles = []string{"state.json", "settings.json", "kubeconfig", "encryption.yaml", AuthenticationFile, EgressFile,
 	AuditPolicyFile, engineRecordFile, FormatFile, OwnerFile,
-	BackupSettingsFile, BackupResultFile, RestoreRecordFile, UnfinishedRestoreFile, CrashRecordFile}
+	BackupSettingsFile, BackupResultFile, RestoreRecordFile, UnfinishedRestoreFile, CrashRecordFile, providersRecordFile}
 
 // temporaryFileTarget returns the name of the file that a temporary file of WriteFile would have
 // replaced; empty for other files.

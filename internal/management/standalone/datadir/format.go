@@ -22,7 +22,8 @@ const firstFormat = 1
 
 // BackupPaths are the files in a backup, besides etcd's database. Some are optional. A start creates
 // all other files again.
-var BackupPaths = []string{FormatFile, "settings.json", "encryption.yaml", "pki", AuditPolicyFile, engineRecordFile, OwnerFile, BackupSettingsFile}
+var BackupPaths = []string{FormatFile, "settings.json", "encryption.yaml", "pki", AuditPolicyFile, engineRecordFile, OwnerFile, BackupSettingsFile,
+	providersRecordFile}
 
 const FormatFile = "format"
 

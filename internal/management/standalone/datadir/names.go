@@ -5,6 +5,9 @@ package datadir
 // AuthenticationFile allows anonymous health checks, and nothing else.
 const AuthenticationFile = "authentication.yaml"
 
+// EgressFile leads the connections of the API server to Services through slipway up.
+const EgressFile = "egress.yaml"
+
 // AuditLogName is the name of the audit log for LogPath.
 const AuditLogName = "audit"
 
@@ -35,6 +38,9 @@ func EngineRecordPath(home string) (string, error) {
 
 // providersFolder has the programs of providers. Backups do not contain it.
 const providersFolder = "providers"
+
+// providersRecordFile lists the images of these programs, so that a restored management cluster can download them again.
+const providersRecordFile = providersFolder + ".json"
 
 // ProvidersDir returns the folder for the programs of providers in a data directory.
 func ProvidersDir(home string) (string, error) {
