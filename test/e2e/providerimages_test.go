@@ -217,6 +217,7 @@ func (r *rackImages) editDeployment() {
 
 func (r *rackImages) restore() {
 	key, backup := filepath.Join(r.t.TempDir(), "key"), filepath.Join(r.t.TempDir(), "backup.age")
+	r.mustKubectl(rackCluster("hot"), "apply", "-f", "-") // it waits for the provider
 	r.mustSlipway("backup", "key", key)
 	r.mustSlipway("backup", backup)
 	r.mustSlipway("down")
@@ -228,7 +229,7 @@ func (r *rackImages) restore() {
 	r.mustSlipway("restore", backup, "--key", key)
 	r.mustSlipway("up", "--detach")
 	r.expectOutput("provider list", "rack-system Failed", "keeps trying to download it", "404 Not Found")
-	r.expectOutput("why cluster/installed", "keeps trying to download it", "slipway provider list")
+	r.expectOutput("why cluster/hot", "keeps trying to download it", "slipway provider list")
 	r.registry.Set(registry.None)
 	r.expectWorking("restored")
 }

@@ -12,6 +12,7 @@
 //	kubeconfig                kubeconfig of the administrator
 //	encryption.yaml           key of the encrypted objects in etcd
 //	audit-policy.yaml         audit policy of the API server
+//	egress.yaml               where the API server asks for connections to Services
 //	providers.json            images of the providers' programs, with their digests
 //	container-engine.json     container engine that runs the nodes
 //	reconciles                reconciles in progress, and objects that were set aside after crashes
