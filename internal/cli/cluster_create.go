@@ -49,6 +49,7 @@ type createFlags struct {
 	// podsGiven and servicesGiven are true if the user passed these ranges.
 	podsGiven, servicesGiven bool
 	class                    classFlags
+	flavor                   string
 	// onServer is true for --dry-run=server.
 	onServer bool
 	// isNew is true if the Cluster was missing when the command began.
@@ -75,7 +76,7 @@ func (t *tool) createClusterCommand() *cobra.Command {
 	var flags createFlags
 	command := &cobra.Command{
 		Use:   "cluster NAME",
-		Short: "Create a cluster of containers, on your own hosts, or in memory",
+		Short: "Create a cluster of containers, on your own hosts, in memory, or with an installed provider",
 		Long: `Create the objects of a cluster: Cluster, DockerCluster, KubeadmControlPlane, MachineDeployment, their
 templates, and a ClusterResourceSet for the pod network if the namespace has none. The controllers then
 create the machines; --wait shows their progress.
@@ -96,6 +97,12 @@ checked first. A machine is replaced after twenty minutes; one whose host is off
 Certificates are renewed in place. One control plane needs no --endpoint; it then uses the address of its Host,
 and can neither grow nor be replaced.
 
+--provider also takes an installed provider, such as aws; slipway provider list shows them. The objects are then
+the ones of its release's template, or of a --flavor. Variables come from flags and --set, else from the environment,
+else from clusterctl.yaml. --kubernetes-version has no default, because the provider needs a machine image for it.
+You install the Pod network. A template without health checks gets ones that replace a machine whose node is
+deleted, or silent for twenty minutes. Secrets are never printed.
+
 Containers and hosts get enforced NetworkPolicies, a default StorageClass, metrics-server and MetalLB; on hosts,
 MetalLB needs --load-balancer-addresses. With --network none, --wait returns when all nodes have joined.
 
@@ -112,6 +119,9 @@ machines, use slipway scale cluster, and for other changes slipway apply.`,
   # high availability (HA): three control planes on your own hosts, with a virtual IP
   slipway create cluster prod --provider hosts --endpoint 10.0.0.100 --control-planes 3 --wait
 
+  # a cluster on AWS, after slipway provider install aws; an error names all missing variables
+  slipway create cluster cloud --provider aws --kubernetes-version v1.36.8 --workers 2 --set AWS_REGION=eu-west-1
+
   # a cluster of a ClusterClass, with values for its variables
   slipway create cluster demo --class small --set cpu=4 --label env=prod --wait
 
@@ -124,7 +134,12 @@ machines, use slipway scale cluster, and for other changes slipway apply.`,
 			flags.replicasGiven = changed("control-plane-machine-count") || changed("worker-machine-count")
 			flags.podsGiven, flags.servicesGiven = changed("pod-cidr"), changed("service-cidr")
 			flags.onServer = isServerDryRun(command)
-			if flags.class.isUsed() {
+			switch {
+			case flags.request.UsesTemplate() && flags.class.class == "":
+				return t.createClusterFromTemplate(command, flags)
+			case changed("flavor"):
+				return operations.UsageErrorf("--flavor selects a template of an installed provider; add one, such as --provider aws, and omit --class")
+			case flags.class.isUsed():
 				return t.createClusterOfClass(command, flags)
 			}
 			return t.createCluster(command.Context(), flags)
@@ -132,6 +147,7 @@ machines, use slipway scale cluster, and for other changes slipway apply.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	flags.addFlags(command)
+	t.completeTemplates(command, &flags)
 	return command
 }
 
@@ -146,7 +162,8 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.StringArrayVar(&flags.request.Labels, "label", nil, "label of the Cluster, such as env=prod; may be repeated")
 	f.StringVar(&flags.request.PodCIDR, "pod-cidr", creation.DefaultPodCIDR, "pod network")
 	f.StringVar(&flags.request.ServiceCIDR, "service-cidr", creation.DefaultServiceCIDR, "service network")
-	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure of the machines: docker, hosts or memory")
+	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure: docker, hosts, memory, or an installed provider, such as aws")
+	f.StringVar(&flags.flavor, "flavor", "", "for an installed provider: variant of its template, such as machinepool")
 	f.StringVar(&flags.request.Endpoint, "endpoint", "", "for hosts: ADDRESS[:PORT] of the API servers, a free IPv4 address of the hosts' network")
 	f.BoolVar(&flags.request.LoadBalancer, "load-balancer", false, "for hosts: --endpoint is your load balancer, in front of port 6443 of the control planes")
 	f.StringArrayVar(&flags.request.CertNames, "cert-name", nil, "another DNS name or IP address for the API's certificate; may be repeated")
@@ -161,6 +178,7 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	addWaitFlag(command, &flags.wait, 0, defaultWaitTimeout, "wait until all nodes are Ready")
 	f.Var(&flags.registries, "registries", "mirrors, CA certificates and credentials of registries, as for slipway registries set")
 	flags.class.addFlags(command)
+	f.Lookup("set").Usage = "value of a variable of the class or of the provider's template, such as cpu=4 or limits.pods=200; may be repeated"
 	workers := f.Lookup("workers")
 	workers.Value = workersValue{workers.Value, f}
 	workers.Usage = "`number` of worker machines, such as 2; with --class also by their class, such as small=3,large=1"
@@ -301,11 +319,18 @@ func (t *tool) finishCluster(ctx context.Context, m *managementCluster, spec cre
 	} else if err != nil {
 		t.printNote("the cluster starts without add-ons and enforces no NetworkPolicies: %s\nTo try again, repeat the command.", err)
 	}
+	return t.awaitCluster(ctx, m, spec, flags, p, spec.InfrastructureRef())
+}
+
+// awaitCluster waits for a cluster if requested, and names the next steps.
+func (t *tool) awaitCluster(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags, p *progress,
+	references ...clusterv1.ContractVersionedObjectReference,
+) error {
 	if flags.wait == 0 {
 		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil
 	}
-	if err := t.waitForCluster(ctx, m, key, flags.wait, p, spec.InfrastructureRef()); err != nil {
+	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p, references...); err != nil {
 		return err
 	}
 	if flags.output == formatTable {

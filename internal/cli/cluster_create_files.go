@@ -35,7 +35,7 @@ func (t *tool) addCreateFiles(command *cobra.Command) {
 With -f, the management cluster validates all objects before the first is created, except in a
 namespace that the files create. Objects that exist stay as they are, so the command can be repeated;
 change them with slipway apply.`
-	command.Example += "\n  clusterctl generate cluster demo --infrastructure aws | slipway create -f -"
+	command.Example += "\n  slipway create -f cluster.yaml --wait"
 	withoutFiles := command.RunE
 	command.RunE = func(command *cobra.Command, arguments []string) error {
 		if flags.hasNoFiles() {

@@ -42,7 +42,7 @@ var guesses = []struct{ command, words, advice string }{
 	{"create", "host", "to add a host: slipway host add USER@ADDRESS"},
 	{"create", "namespace ns clusterclass", "write the object into a file, and run: slipway create -f FILE"},
 	{"create cluster", "-f --filename --config", "for a file with the objects of a cluster: slipway create -f FILE"},
-	{"create cluster", "--flavor --template --values", "templates are ClusterClasses: slipway create cluster NAME --class CLASS --set KEY=VALUE"},
+	{"create cluster", "--template --values", "use a provider's --flavor, or a ClusterClass: slipway create cluster NAME --class CLASS --set KEY=VALUE"},
 	{"create cluster", "--nodes --replicas --agents --servers", "to set the size: slipway create cluster NAME --control-planes 3 --workers 2"},
 	{"scale cluster", "--replicas --nodes --count", "set one or both numbers with: slipway scale cluster NAME --workers 3 --control-planes 3"},
 	{"up", "-d --daemon --background", "to run in the background: slipway up --detach"},

@@ -16,8 +16,8 @@ var localNames = []string{"localhost", "127.0.0.1"}
 // maxCertNames is the limit of the field certSANs.
 const maxCertNames = 100
 
-// certNames returns each name besides localNames once.
-func (r Request) certNames() (names []string, err error) {
+// certNames returns each name once, except the ones that the certificate has anyway.
+func (r Request) certNames(present []string) (names []string, err error) {
 	if len(r.CertNames) == 0 {
 		return nil, nil
 	}
@@ -29,11 +29,11 @@ func (r Request) certNames() (names []string, err error) {
 		if !rules.IsSAN(name) {
 			return nil, operations.UsageErrorf("--cert-name: %q is neither a DNS name nor an IP address; leave out https:// and a port", given)
 		}
-		if !slices.Contains(names, name) && !slices.Contains(localNames, name) {
+		if !slices.Contains(names, name) && !slices.Contains(present, name) {
 			names = append(names, name)
 		}
 	}
-	if limit := maxCertNames - len(localNames); len(names) > limit {
+	if limit := maxCertNames - len(present); len(names) > limit {
 		return nil, operations.UsageErrorf("--cert-name: %d names are too many; use at most %d, or a name such as *.example.com", len(names), limit)
 	}
 	return names, nil

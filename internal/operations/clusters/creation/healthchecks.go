@@ -25,28 +25,31 @@ const (
 // healthCheckManifests returns the MachineHealthChecks of the control plane and of all workers. If more machines than the limit
 // are not healthy, they probably have a common cause, which new machines do not solve.
 func healthCheckManifests(p Spec) []*clusterv1.MachineHealthCheck {
-	controlPlane := metav1.LabelSelector{MatchLabels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}
 	workers := metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: clusterv1.MachineControlPlaneLabel, Operator: metav1.LabelSelectorOpDoesNotExist}}}
 	return []*clusterv1.MachineHealthCheck{
 		// The KubeadmControlPlane replaces them one by one, and never the only one.
-		healthCheckManifest(p, "control-plane", controlPlane, int(builtin.RepairLimit(p.ControlPlanes))),
+		healthCheckManifest(p, "control-plane", controlPlaneSelector(), int(builtin.RepairLimit(p.ControlPlanes))),
 		healthCheckManifest(p, "workers", workers, 1),
 	}
+}
+
+func controlPlaneSelector() metav1.LabelSelector {
+	return metav1.LabelSelector{MatchLabels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}
 }
 
 func healthCheckManifest(p Spec, role string, selector metav1.LabelSelector, limit int) *clusterv1.MachineHealthCheck {
 	meta := p.objectMeta(p.Name + "-" + role + "-health")
 	meta.Annotations = map[string]string{clusterv1.DefaultHealthCheckAnnotation: ""}
 	startupSeconds, notReadySeconds := int32(nodeStartupTimeoutSeconds), int32(nodeNotReadySeconds)
-	if p.Hosts != nil {
-		// No limit for the start: a machine may wait for a free Host, and its successor would wait too.
+	if p.Hosts != nil || p.OtherProvider {
+		// No limit for the start: a machine may wait for a free Host, a quota or a cloud controller, and its successor would wait too.
 		startupSeconds, notReadySeconds = 0, hostNotReadySeconds
 	}
 	notReady := func(status corev1.ConditionStatus) clusterv1.UnhealthyNodeCondition {
 		return clusterv1.UnhealthyNodeCondition{Type: corev1.NodeReady, Status: status, TimeoutSeconds: &notReadySeconds}
 	}
 	unhealthy := []clusterv1.UnhealthyNodeCondition{notReady(corev1.ConditionFalse), notReady(corev1.ConditionUnknown)}
-	if p.hasOwnNetwork() {
+	if p.hasOwnNetwork() || p.OtherProvider {
 		unhealthy = unhealthy[1:] // Ready is False until the user installs the network, also on a successor
 	}
 	return &clusterv1.MachineHealthCheck{

@@ -61,7 +61,7 @@ type Spec struct {
 	AddressSubnet string
 	// InMemory creates machines in the memory of the controllers' process, not containers.
 	InMemory bool
-	// OtherProvider is true for a class whose infrastructure is not built in.
+	// OtherProvider is true for a class or a template whose infrastructure is not built in.
 	OtherProvider bool
 	// Hosts is the spec of the HostCluster; nil for other providers.
 	Hosts *hostsv1.HostClusterSpec

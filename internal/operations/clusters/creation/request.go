@@ -3,6 +3,7 @@
 package creation
 
 import (
+	"cmp"
 	"net/netip"
 	"strings"
 
@@ -49,25 +50,19 @@ const (
 	nodePodPrefixBits = 24
 	// maxControlPlaneMachines: more etcd members only make etcd slower.
 	maxControlPlaneMachines = 7
+	maxMachines             = 5000
 )
 
 // Validate returns the specification of the cluster, or a usage error.
 func (r Request) Validate() (Spec, error) {
 	p := Spec{Namespace: r.Namespace, Name: r.Name, Image: r.Image, HealthChecks: r.HealthChecks, Pods: r.Pods}
-	if err := r.Pods.validate(); err != nil {
+	if err := cmp.Or(r.Pods.validate(), r.validateNames()); err != nil {
 		return p, err
-	}
-	// The API server accepts the same names: any name of an object that is also a value of a label.
-	if problems := validation.IsDNS1123Subdomain(r.Name); len(problems) > 0 || len(r.Name) > machines.MaxNameLength {
-		return p, operations.UsageErrorf("%q is not a valid name for a Cluster: use at most 63 lower-case letters, digits, '-' and '.', with a letter or digit at the start, at the end and on both sides of each '.'", r.Name)
-	}
-	if problems := validation.IsDNS1123Label(r.Namespace); len(problems) > 0 {
-		return p, operations.UsageErrorf("--namespace: %q is not a valid name for a namespace: use at most 63 lower-case letters, digits and '-', and start and end with a letter or digit", r.Namespace)
 	}
 	switch {
 	case r.Provider == ProviderMemory && r.Image != "":
 		return p, operations.UsageErrorf("--image: machines in memory have no image; omit the flag, or use --provider docker")
-	case r.Provider != ProviderMemory && r.Provider != ProviderDocker && r.Provider != ProviderHosts && r.Provider != "":
+	case r.UsesTemplate():
 		return p, operations.UsageErrorf("--provider: unknown provider %q; use %s for containers, %s for your own machines, or %s for a cluster in memory",
 			r.Provider, ProviderDocker, ProviderHosts, ProviderMemory)
 	}
@@ -80,7 +75,7 @@ func (r Request) Validate() (Spec, error) {
 		return p, operations.UsageErrorf("--label: %s selects the Pod network; for one of your own, use --network none and another value than %s", NetworkLabel,
 			NetworkDefault)
 	}
-	if p.CertNames, err = r.certNames(); err != nil {
+	if p.CertNames, err = r.certNames(localNames); err != nil {
 		return p, err
 	}
 	if p.Hosts, err = r.validateHosts(); err != nil {
@@ -89,21 +84,45 @@ func (r Request) Validate() (Spec, error) {
 	if p.Version, err = operations.ParseKubernetesVersion(r.Version); err != nil {
 		return p, err
 	}
+	if err := checkEtcdMembers(r.ControlPlanes); err != nil {
+		return p, err
+	}
 	switch {
-	case r.ControlPlanes < 1:
-		return p, operations.UsageErrorf("--control-plane-machine-count: %d is too few; use 1, 3, 5 or 7", r.ControlPlanes)
-	case r.ControlPlanes%2 == 0:
-		return p, operations.UsageErrorf("--control-plane-machine-count: %d is even: etcd needs a majority of its members, so %d tolerate no more failures than %d; use %d or %d",
-			r.ControlPlanes, r.ControlPlanes, r.ControlPlanes-1, r.ControlPlanes-1, r.ControlPlanes+1)
-	case r.ControlPlanes > maxControlPlaneMachines:
-		return p, operations.UsageErrorf("--control-plane-machine-count: %d is too many: each etcd member makes etcd slower; use at most %d", r.ControlPlanes, maxControlPlaneMachines)
 	case r.Workers < 0:
 		return p, operations.UsageErrorf("--worker-machine-count must not be negative: %d", r.Workers)
-	case r.Workers > 5000:
-		return p, operations.UsageErrorf("--worker-machine-count: %d is more than a cluster supports; use at most 5000", r.Workers)
+	case r.Workers > maxMachines:
+		return p, operations.UsageErrorf("--worker-machine-count: %d is more than a cluster supports; use at most %d", r.Workers, maxMachines)
 	}
 	p.ControlPlanes, p.Workers = int32(r.ControlPlanes), int32(r.Workers)
 	return p, r.validateNetworks(&p)
+}
+
+func (r Request) validateNames() error {
+	// The API server accepts the same names: any name of an object that is also a value of a label.
+	if problems := validation.IsDNS1123Subdomain(r.Name); len(problems) > 0 || len(r.Name) > machines.MaxNameLength {
+		return operations.UsageErrorf("%q is not a valid name for a Cluster: use at most 63 lower-case letters, digits, '-' and '.', "+
+			"with a letter or digit at the start, at the end and on both sides of each '.'", r.Name)
+	}
+	if problems := validation.IsDNS1123Label(r.Namespace); len(problems) > 0 {
+		return operations.UsageErrorf("--namespace: %q is not a valid name for a namespace: use at most 63 lower-case letters, digits and '-', "+
+			"and start and end with a letter or digit", r.Namespace)
+	}
+	return nil
+}
+
+func checkEtcdMembers(count int) error {
+	switch {
+	case count < 1:
+		return operations.UsageErrorf("--control-plane-machine-count: %d is too few; use 1, 3, 5 or 7", count)
+	case count%2 == 0:
+		return operations.UsageErrorf("--control-plane-machine-count: %d is even: etcd needs a majority of its members, "+
+			"so %d tolerate no more failures than %d; use %d or %d",
+			count, count, count-1, count-1, count+1)
+	case count > maxControlPlaneMachines:
+		return operations.UsageErrorf("--control-plane-machine-count: %d is too many: each etcd member makes etcd slower; use at most %d",
+			count, maxControlPlaneMachines)
+	}
+	return nil
 }
 
 func (r Request) validateNetworks(p *Spec) error {
@@ -123,7 +142,11 @@ func (r Request) validateNetworks(p *Spec) error {
 		return operations.UsageErrorf("--pod-cidr %s and --service-cidr %s overlap; choose separate ranges, such as %s and %s",
 			pods, services, DefaultPodCIDR, DefaultServiceCIDR)
 	}
-	if machines := int(p.ControlPlanes + p.Workers); 1<<(nodePodPrefixBits-pods.Bits()) < machines {
+	return checkPodRange(pods, int(p.ControlPlanes+p.Workers))
+}
+
+func checkPodRange(pods netip.Prefix, machines int) error {
+	if 1<<(nodePodPrefixBits-pods.Bits()) < machines {
 		return operations.UsageErrorf("--pod-cidr: %s is too small: each node needs a /%d, and there are %d nodes; use a larger range, such as %s", pods, nodePodPrefixBits, machines, DefaultPodCIDR)
 	}
 	return nil

@@ -102,7 +102,7 @@ func firstProblem(list []diagnosis.Problem) string {
 }
 
 func desiredControlPlaneMachines(tree clustertree.Tree) int {
-	if tree.ControlPlane != nil {
+	if tree.ControlPlane != nil && !tree.ControlPlane.ExternallyManagedControlPlane() { // its replicas are no Machines
 		if desired := tree.ControlPlane.Replicas().Desired; desired != nil {
 			return int(*desired)
 		}
