@@ -104,6 +104,7 @@ func TestProvider(t *testing.T) {
 	m.expectProvisionedRack("first")
 	m.mustKubectl(foreignDeployment, "delete", "-f", "-")
 
+	m.step("templates", func(t *testing.T) { m.createFromTemplate() })
 	m.step("habits", func(t *testing.T) { m.playProviderHabits() })
 	m.step("faults", func(t *testing.T) { m.reportProviderFaults() })
 	m.step("restart", func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,11 +31,14 @@ import (
 type Outcome struct {
 	// Exists is true if the Cluster was there before, so that nothing is written.
 	Exists bool
-	// Notes name the objects that stay different from the template. Warnings are those of the server.
+	// Notes name the objects that stay different from the template. Warnings come from the server.
 	Notes, Warnings []string
 	// missing are the objects to write, in their order.
 	missing []*unstructured.Unstructured
 }
+
+// renamedField matches the warnings about v1beta1 that only the author of a template can act on.
+var renamedField = regexp.MustCompile(`^\S+ is .* in v1beta2$`)
 
 // CreateFromTemplate checks and writes the objects of a template. The Cluster is the last one, and no provider acts before it exists. So a
 // command that finds the Cluster writes nothing, and any other continues an interrupted one.
@@ -96,7 +100,7 @@ func CheckTemplate(ctx context.Context, c client.Client, t *creation.Rendered, o
 		if err != nil {
 			return outcome, err
 		}
-		for _, warning := range warnings {
+		for _, warning := range slices.DeleteFunc(warnings, renamedField.MatchString) {
 			outcome.Warnings = append(outcome.Warnings, fmt.Sprintf("%s %s: %s", object.GetKind(), object.GetName(), t.HideText(warning)))
 		}
 	}
