@@ -5,7 +5,6 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -15,7 +14,7 @@ func (m *managementCluster) createFromTemplate() {
 	m.must(os.CopyFS(filepath.Join(overrides, "infrastructure-rack", "v0.2.0"), os.DirFS("testdata/release")))
 	create := func(arguments string, parts ...string) {
 		m.t.Helper()
-		environment := append(slices.Clone(m.env), "OVERRIDESFOLDER="+overrides, "KUBERNETES_VERSION="+version, "RACK=first")
+		environment := []string{"OVERRIDESFOLDER=" + overrides, "KUBERNETES_VERSION=" + version, "RACK=first"}
 		got := m.run(environment, "", slipwayPath, strings.Fields("create cluster --provider rack --wait "+arguments)...)
 		if got.exitCode != 0 || !containsAll(got.stderr, append(parts, "is ready after")) || strings.Contains(got.stderr, "Warning") {
 			m.t.Errorf("create cluster %s: want %q and no warning: %s", arguments, parts, got)

@@ -115,8 +115,10 @@ func parseConfig(text []byte) (Config, error) {
 
 // Variable returns a value from the environment, or else from the file.
 func (c Config) Variable(name string) (string, bool) {
-	if value, found := os.LookupEnv(name); found {
-		return value, true
+	for _, key := range []string{strings.ToUpper(name), name} { // clusterctl reads only the first
+		if value, found := os.LookupEnv(key); found {
+			return value, true
+		}
 	}
 	value, found := c.variables[strings.ToLower(name)]
 	return value, found
