@@ -196,6 +196,11 @@ shards:
   prepare: make images from-images
   steps:
   - {name: aws, run: make e2e-aws, tests: [test/e2e TestAWS]}
+- name: providers
+  prepare: make binaries
+  e2e: [TestProviderImages]
+  steps:
+  - {name: flavors, run: make test PACKAGES=./test/upstream/clusterctl, tests: [test/upstream/clusterctl TestFlavors]}
 - name: upstream
   prepare: make binaries
   steps:

@@ -56,6 +56,7 @@ func TestAWS(t *testing.T) {
 		s.waitForMachines(map[string]int{"demo": 4}, from)
 		s.expectZones(t)
 	})
+	s.step("missing features", s.testMissingFeatures)
 	s.step("terminated instance", s.testTerminatedInstance)
 	s.stage("upgrade", func(t *testing.T) {
 		s.followSteps(6)

@@ -3,15 +3,10 @@
 package e2e
 
 import (
-	"archive/tar"
-	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"log"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -22,16 +17,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-containerregistry/pkg/name"
-	"github.com/google/go-containerregistry/pkg/registry"
 	containerv1 "github.com/google/go-containerregistry/pkg/v1"
-	"github.com/google/go-containerregistry/pkg/v1/empty"
-	"github.com/google/go-containerregistry/pkg/v1/mutate"
-	"github.com/google/go-containerregistry/pkg/v1/remote"
-	"github.com/google/go-containerregistry/pkg/v1/static"
-	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/test/provider/registry"
 	"github.com/slipway-project/slipway/test/testcharts"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
@@ -200,33 +189,18 @@ func (a *awsAccount) request(method, path string) string {
 
 // publishProvider pushes the provider's image to a registry on loopback, and points clusterctl.yaml to it and to the release.
 func (a *awsAccount) publishProvider() {
-	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0)), registry.WithBlobHandler(registry.NewDiskBlobHandler(a.t.TempDir()))))
-	a.t.Cleanup(server.Close)
-	repository, tag := server.Listener.Addr().String()+"/providers", filepath.Base(a.release)
-
 	program, err := os.ReadFile(filepath.Join(a.work, "manager"))
 	a.must(err)
-	var layer bytes.Buffer
-	files := tar.NewWriter(&layer)
-	a.must(files.WriteHeader(&tar.Header{Name: "manager", Mode: 0o755, Size: int64(len(program))}))
-	_, err = files.Write(program)
-	a.must(errors.Join(err, files.Close()))
-	image, err := mutate.ConfigFile(empty.Image, &containerv1.ConfigFile{
-		OS: "linux", Architecture: runtime.GOARCH, Config: containerv1.Config{Entrypoint: []string{"/manager"}}, RootFS: containerv1.RootFS{Type: "layers"},
-	})
-	a.must(err)
-	image, err = mutate.AppendLayers(image, static.NewLayer(layer.Bytes(), types.DockerUncompressedLayer))
-	a.must(err)
-	reference, err := name.ParseReference(repository + "/cluster-api-aws-controller:" + tag)
-	a.must(err)
-	a.must(remote.Write(reference, image))
+	images, tag := registry.Start(a.t), filepath.Base(a.release)
+	images.Push(a.t, "providers/cluster-api-aws-controller:"+tag,
+		registry.Image(a.t, runtime.GOARCH, containerv1.Config{Entrypoint: []string{"/manager"}}, registry.Layer(a.t, "manager="+string(program))))
 
 	folder := filepath.Join(a.t.TempDir(), "cluster-api")
 	a.t.Setenv("XDG_CONFIG_HOME", filepath.Dir(folder))
 	a.must(os.Mkdir(folder, 0o700))
 	a.must(os.WriteFile(filepath.Join(folder, "clusterctl.yaml"), fmt.Appendf(nil,
 		"providers: [{name: aws, type: InfrastructureProvider, url: %q}]\nimages: {all: {repository: %q, tag: %q}}\n",
-		filepath.Join(a.release, "infrastructure-components.yaml"), repository, tag), 0o600))
+		filepath.Join(a.release, "infrastructure-components.yaml"), images.Host+"/providers", tag), 0o600))
 }
 
 // endpointFlags are the flags of slipway provider install that lead the provider to the simulator. Some of its clients follow only

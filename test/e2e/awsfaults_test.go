@@ -69,6 +69,23 @@ func (s *awsSite) testCausesOfFailures(*testing.T) {
 	s.mustSlipway("delete", "cluster", "first", "--wait")
 }
 
+// testMissingFeatures has rows of the table in docs/guides/providers.md.
+func (s *awsSite) testMissingFeatures(t *testing.T) {
+	worker := s.firstWorker().Name
+	for command, alternative := range map[string]string{
+		"logs " + worker:           "console",
+		"repair machine " + worker: "delete the Machine",
+		"upgrade cluster demo --in-place=only --to " + version: "--in-place=never",
+		"rollout reboot cluster/demo":                          "rollout restart",
+		"addons enable demo storage":                           "HelmChartProxy",
+		"volume backup default/data --cluster demo":            "CSI driver",
+	} {
+		if got := s.slipway(strings.Fields(command)...); got.exitCode == 0 || !strings.Contains(got.stderr, alternative) {
+			t.Errorf("slipway %s does not refuse with %q: %s", command, alternative, got)
+		}
+	}
+}
+
 func (s *awsSite) firstWorker() clusterv1.Machine {
 	return slices.DeleteFunc(s.machinesOf("demo"), isControlPlaneMachine)[0]
 }

@@ -5,7 +5,6 @@ package machine
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
@@ -23,7 +23,7 @@ const maxListedPods = 500
 
 // followsStart is false for the built-in providers. They need no cloud controller, and the Cluster reports on their Pod network.
 func followsStart(machine *clusterv1.Machine) bool {
-	return !machines.Deleting(machine) && !slices.Contains([]string{"DockerMachine", "DevMachine", "HostMachine"}, machine.Spec.InfrastructureRef.Kind)
+	return !machines.Deleting(machine) && features.OfOtherProvider(machine.Spec.InfrastructureRef.Kind)
 }
 
 // observeStart returns nil unless the Node of the Machine, or one that may be it, lacks a cloud controller or a Pod network.
