@@ -72,12 +72,7 @@ func (t *tool) createCommand() *cobra.Command {
 	return command
 }
 
-func (t *tool) createClusterCommand() *cobra.Command {
-	var flags createFlags
-	command := &cobra.Command{
-		Use:   "cluster NAME",
-		Short: "Create a cluster of containers, on your own hosts, in memory, or with an installed provider",
-		Long: `Create the objects of a cluster: Cluster, DockerCluster, KubeadmControlPlane, MachineDeployment, their
+const createClusterHelp = `Create the objects of a cluster: Cluster, DockerCluster, KubeadmControlPlane, MachineDeployment, their
 templates, and a ClusterResourceSet for the pod network if the namespace has none. The controllers then
 create the machines; --wait shows their progress.
 
@@ -109,7 +104,14 @@ MetalLB needs --load-balancer-addresses. With --network none, --wait returns whe
 Missing images or bundles are built first, which takes minutes the first time, also without --wait.
 
 Run the command again to resume. It does not change an existing cluster; to change the number of
-machines, use slipway scale cluster, and for other changes slipway apply.`,
+machines, use slipway scale cluster, and for other changes slipway apply.`
+
+func (t *tool) createClusterCommand() *cobra.Command {
+	var flags createFlags
+	command := &cobra.Command{
+		Use:   "cluster NAME",
+		Short: "Create a cluster of containers, on your own hosts, in memory, or with an installed provider",
+		Long:  createClusterHelp,
 		Example: `  # one control-plane machine and two workers; return when all nodes are Ready
   slipway create cluster demo --workers 2 --wait
 

@@ -103,6 +103,11 @@ func TestFlagsWithTemplates(t *testing.T) {
 			t.Errorf("honor or refuse --%s in creation.TemplateRequest, and add it here", flag.Name)
 		}
 	})
+}
+
+func TestFlagsThatTemplatesRefuse(t *testing.T) {
+	useCloudRelease(t)
+	c := commandLine{T: t, kubeconfig: "/does/not/exist"}
 	for flags, want := range map[string]string{
 		"--class small":                                "--provider: the ClusterClass decides",
 		"--provider memory --flavor a":                 "--flavor selects a template of an installed provider",
