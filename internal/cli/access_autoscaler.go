@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,7 +132,14 @@ func managementFlags(target targetFlags, state standalone.State) shell.Words {
 	if state.Running {
 		return homeFlag(state.Home)
 	}
-	target.kubeconfig = findKubeconfig(target.kubeconfig, os.Getenv(clientcmd.RecommendedConfigPathEnvVar), "").paths[0]
+	paths := findKubeconfig(target.kubeconfig, os.Getenv(clientcmd.RecommendedConfigPathEnvVar), "").paths
+	target.kubeconfig = paths[0]
+	if merged, err := (&clientcmd.ClientConfigLoadingRules{Precedence: paths}).Load(); err == nil && len(paths) > 1 {
+		target.context = cmp.Or(target.context, merged.CurrentContext)
+		if found := merged.Contexts[target.context]; found != nil {
+			target.kubeconfig = found.LocationOfOrigin
+		}
+	}
 	return accountFlags{target: target}.words()
 }
 

@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -131,9 +132,9 @@ func planAddon(s Snapshot, name string) step {
 			a.Objects = slices.DeleteFunc(slices.Clone(a.Objects), func(object metav1.PartialObjectMetadata) bool { return object.Kind == "DaemonSet" })
 		}
 		return step{entry: addons.Entry{State: addons.Aside, Detail: found.Rival}, actions: a.remove(found.Rival, plan.Nothing), recheck: time.Minute}
-	case features.OfOtherProvider(s.Cluster.Spec.InfrastructureRef.Kind) && !found.runs():
+	case runsOnOtherProvider(s) && !found.runs():
 		// Not Lacking, which would stop the waves of settings for a mixed fleet.
-		return waitIn(addons.Aside, addons.FeatureOf(name).CheckCluster(s.Cluster).Error(), 0)
+		return waitIn(addons.Aside, addons.FeatureOf(name).CheckCluster(s.Cluster).Error(), time.Minute)
 	case found.ImagesUnknown:
 		return waitIn(addons.Queued, "", startRecheck)
 	case found.MissingImage != "":
@@ -152,6 +153,12 @@ func planAddon(s Snapshot, name string) step {
 		return waitIn(addons.Lacking, "loadBalancer.addresses has the address of Node "+node+"; leave it out", waitRecheck)
 	}
 	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
+}
+
+// runsOnOtherProvider is false for Hosts in the cluster of another provider.
+func runsOnOtherProvider(s Snapshot) bool {
+	return features.OfOtherProvider(s.Cluster.Spec.InfrastructureRef.Kind) &&
+		!slices.ContainsFunc(s.Nodes, func(node corev1.Node) bool { return strings.HasPrefix(node.Spec.ProviderID, hosts.ProviderIDPrefix) })
 }
 
 func nodeWithin(nodes []corev1.Node, ranges []addons.Range) string {

@@ -156,4 +156,8 @@ func TestAnotherProviderGetsNoPods(t *testing.T) {
 	if len(report.In(addons.Aside)) != len(addons.All) || !strings.Contains(report.Summary(), "HelmChartProxy") || Plan(*s).Outcome.Kind != plan.Converged {
 		t.Errorf("the outcome is %v, and the report %v", Plan(*s).Outcome, report)
 	}
+	s.Nodes[0].Spec.ProviderID = "slipway://server/claim"
+	if written := carryOut(s); len(written) == 0 {
+		t.Error("Hosts in the cluster of another provider get no add-ons")
+	}
 }

@@ -133,7 +133,7 @@ func (s ClusterSnapshot) setRanges() []plan.Action {
 func (s ClusterSnapshot) selectNetwork() (actions []plan.Action) {
 	const aspect = "network"
 	// Only the infrastructure shows whether the machines have the network's image, and a user's class has not created it at first.
-	kind := s.Cluster.Spec.InfrastructureRef.Kind
+	kind := settings.InfrastructureKind(s.Cluster, s.Owners)
 	if features.OfOtherProvider(kind) || kind == "" && s.Cluster.Spec.Topology.IsDefined() && builtin.ClassOf(s.Cluster) == "" {
 		return nil
 	}

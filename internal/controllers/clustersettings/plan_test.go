@@ -335,9 +335,15 @@ func TestOnlyBuiltInProvidersGetTheNetwork(t *testing.T) {
 	}{{"DockerCluster", "", true}, {"AWSCluster", "", false}, {"", "own", false}, {"AWSCluster", "own", false}, {"HostCluster", "own", true}} {
 		cluster := settings.Values{effective.Provider: {Text: effective.DefaultNetwork, Source: "ClusterSettings/s"}}.On(&clusterv1.Cluster{})
 		cluster.Spec.InfrastructureRef.Kind, cluster.Spec.Topology.ClassRef.Name = test.kind, test.class
-		var s ClusterSnapshot
-		if s.Cluster = cluster; (len(s.selectNetwork()) > 0) != test.want {
+		s := ClusterSnapshot{Cluster: cluster}
+		if (len(s.selectNetwork()) > 0) != test.want {
 			t.Errorf("%+v: got %v", test, s.selectNetwork())
+		}
+		onHosts := &clusterv1.MachineDeployment{}
+		onHosts.Spec.Template.Spec.InfrastructureRef.Kind = "HostMachineTemplate"
+		s.Owners = []settings.Owner{{Object: onHosts}}
+		if len(s.selectNetwork()) == 0 {
+			t.Errorf("%+v: its Hosts get no network", test)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -81,5 +82,10 @@ func readStartPods(ctx context.Context, workload client.Reader, start *nodestart
 		err = workload.List(ctx, own, client.MatchingFields{"spec.nodeName": start.Node.Name})
 	}
 	start.CloudPods, start.NodePods = all.Items, own.Items
+	if err == nil && nodestart.LacksCloudController(start.Node) && nodestart.LacksNetwork(start.Node) {
+		sets := &appsv1.DaemonSetList{}
+		err = workload.List(ctx, sets, client.Limit(maxListedPods))
+		start.DaemonSets = sets.Items
+	}
 	return err
 }

@@ -17,7 +17,10 @@ type imageOverride struct{ Repository, Name, Tag string }
 
 // parseImageOverrides returns the entries by their keys in lower case: all, PROVIDER or PROVIDER/IMAGE.
 func parseImageOverrides(setting any) (map[string]imageOverride, error) {
-	var entries map[string]imageOverride
+	var entries map[string]struct {
+		Repository, Name string
+		Tag              any // YAML reads 1.15 as a number
+	}
 	text, err := json.Marshal(setting)
 	if err != nil || json.Unmarshal(text, &entries) != nil {
 		return nil, errors.New("images must have entries such as all: {repository: registry.example.com/providers}")
@@ -28,7 +31,7 @@ func parseImageOverrides(setting any) (map[string]imageOverride, error) {
 		if strings.Contains(entry.Repository, "@") || strings.Contains(entry.Repository, "://") {
 			return nil, fmt.Errorf("images.%s.repository must have the form HOST/PATH, without a scheme or a login; log in with docker login", key)
 		}
-		overrides[strings.ToLower(key)] = entry
+		overrides[strings.ToLower(key)] = imageOverride{entry.Repository, entry.Name, fmt.Sprint(cmp.Or[any](entry.Tag, ""))}
 	}
 	return overrides, nil
 }

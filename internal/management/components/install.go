@@ -61,6 +61,8 @@ type Prepared struct {
 	// Warning describes a limit of the installation; mostly empty.
 	Warning string
 
+	// resumed is true after an interrupted command.
+	resumed bool
 	// programs has the files of each Deployment in the order of program.Containers, and files has each once. Both are empty for Pods.
 	programs map[string][]*program.File
 	files    []*program.File
@@ -158,7 +160,7 @@ func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
 	case !upgrade && installed.version() != p.Version && !installed.has(unfinishedAnnotation):
 		return fmt.Errorf("provider %s is installed in version %s; to change it to %s, use: slipway provider upgrade", p.Name, installed.version(), p.Version)
 	}
-	p.Previous = installed.version()
+	p.Previous, p.resumed = installed.version(), installed.has(unfinishedAnnotation)
 	return nil
 }
 

@@ -72,10 +72,10 @@ func (e entry) has(annotation string) bool {
 func (e entry) upgradeCommand() string {
 	place := e.GetAnnotations()[sourceAnnotation]
 	// The name also works with a mirror.
-	if repository, known := repositories[e.GetName()]; place == "" || known && strings.HasPrefix(place, "https://github.com/"+repository+"/") {
+	if repository, known := repositories[e.GetName()]; known && (place == "" || strings.HasPrefix(place, "https://github.com/"+repository+"/")) {
 		return shell.Command("slipway provider upgrade %s", e.GetName()+":"+e.version())
 	}
-	return shell.Command("slipway provider upgrade %s --name %s --version %s", place, e.GetName(), e.version())
+	return shell.Command("slipway provider upgrade %s --name %s --version %s", cmp.Or(place, "FILE"), e.GetName(), e.version())
 }
 
 // readInventory returns the entries in the order of their names.

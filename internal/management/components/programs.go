@@ -39,9 +39,9 @@ func (i Installer) checkPodsRun(ctx context.Context, request Request) error {
 type programChoice struct {
 	store    *program.Store
 	provider string
-	// own is the user's program, if any. It replaces ownImage.
-	own      *program.File
-	ownImage string
+	// own is the user's program, if any. It replaces that of manager, the container with the provider's controllers.
+	own     *program.File
+	manager *corev1.Container
 	// approved are the programs that the user has accepted before, and sameVersion keeps their digests.
 	approved    []program.Origin
 	sameVersion bool
@@ -98,25 +98,30 @@ func (i Installer) newProgramChoice(request Request, p *Prepared, running []apps
 		return nil, err
 	}
 	choice := &programChoice{store: i.Store, provider: p.Name, approved: approved, sameVersion: p.Previous == p.Version, images: map[string]image.Image{}}
-	path := request.Program
-	if installed := named(running, p.manager); path == "" && choice.sameVersion && len(installed) > 0 && !program.HasOrigin(&installed[0], approved) {
-		path = i.Store.Find(&installed[0])
-	}
-	if path == "" {
-		return choice, nil
-	}
-	if choice.own, err = program.Open(path); err != nil {
+	deployments, err := p.deployments()
+	if err != nil {
 		return nil, err
 	}
-	return choice, p.editManager(func(_ *appsv1.Deployment, container *corev1.Container) error {
-		choice.ownImage = container.Image
-		return nil
-	})
+	choice.manager = program.Manager(&p.findManager(deployments).Spec.Template.Spec)
+	if request.Program != "" {
+		choice.own, err = program.Open(request.Program)
+	} else if installed := named(running, p.manager); choice.sameVersion && len(installed) > 0 {
+		// After an interrupted upgrade, the inventory has the new version, and the Deployment the program of the old one.
+		if !p.resumed || program.Manager(&installed[0].Spec.Template.Spec).Image == choice.manager.Image {
+			choice.own, err = i.Store.OwnFile(&installed[0])
+		}
+	}
+	return choice, err
+}
+
+// isManager reports whether a container has the image and the program of the provider's controllers.
+func (c *programChoice) isManager(container *corev1.Container) bool {
+	return container.Image == c.manager.Image && (len(container.Command) == 0 || len(c.manager.Command) == 0 || container.Command[0] == c.manager.Command[0])
 }
 
 // fileFor also writes the digest and the command of the image into the container.
 func (c *programChoice) fileFor(ctx context.Context, container *corev1.Container) (*program.File, error) {
-	if c.own != nil && container.Image == c.ownImage {
+	if c.own != nil && c.isManager(container) {
 		return c.own, nil
 	}
 	found, known := c.images[container.Image]

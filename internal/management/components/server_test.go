@@ -281,6 +281,7 @@ func (s server) testProgram(t *testing.T, text string) {
 	request.Approve = func([]program.Origin) error { return nil }
 	must(t, s.install(t, text, Source{}, request))
 	must(t, s.install(t, text, Source{}, Request{Upgrade: true})) // both programs stay
+	s.testInterruptedUpgrade(t, text, request)
 
 	address := fmt.Sprintf("https://127.0.0.1:%d/convert", s.deployment(t, "rack").Spec.Template.Spec.Containers[0].Ports[0].ContainerPort)
 	s.expectInjection(t, "")
@@ -300,6 +301,26 @@ func (s server) testProgram(t *testing.T, text string) {
 	must(t, s.Client.Delete(t.Context(), s.deployment(t, "operator")))
 	s.expectListed(t, "Failed its program has ended (exit status 3) and is restarted token valid, ca.crt tls.crt tls.key")
 	s.testSocket(t)
+}
+
+// testInterruptedUpgrade must not keep the user's program of the old version, nor mistake a download for one after the loss of its record.
+func (s server) testInterruptedUpgrade(t *testing.T, text string, withProgram Request) {
+	images := registry.Start(t)
+	images.Push(t, "rack:v0.2.0", registry.Image(t, runtime.GOARCH, v1.Config{}, registry.Layer(t, "manager="+script+"# newer")))
+	newer := strings.Replace(text, s.deployment(t, "rack").Spec.Template.Spec.Containers[0].Image, images.Host+"/rack:v0.2.0", 1)
+	request := withProgram
+	request.Upgrade, request.Program = true, ""
+	expectError(t, s.install(t, strings.Replace(newer, "port: 443", "port: 0", 1), Source{Version: "v0.2.0"}, request), "Service")
+	for range 2 {
+		must(t, s.install(t, newer, Source{Version: "v0.2.0"}, request))
+		origins, err := s.Store.Origins("infrastructure-rack")
+		if image := s.deployment(t, "rack").Spec.Template.Spec.Containers[0].Image; err != nil || len(origins) != 2 || !strings.Contains(image, "@sha256:") {
+			t.Fatalf("the provider runs %s, and the record has %v: %v", image, origins, err)
+		}
+		must(t, os.Remove(s.Store.Dir+".json"))
+	}
+	withProgram.Upgrade = true
+	must(t, s.install(t, text, Source{}, withProgram))
 }
 
 // testSocket checks that the socket of the API server leads to a server only after a Service names it.

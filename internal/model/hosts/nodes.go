@@ -13,12 +13,15 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
+// ProviderIDPrefix begins the provider ID of each Node on a Host.
+const ProviderIDPrefix = "slipway://"
+
 // NodeKind is the kind of Nodes.
 var NodeKind = corev1.SchemeGroupVersion.WithKind("Node")
 
 // HostOfNode returns the name of the Host in a Node's provider ID; empty for a Node of another provider.
 func HostOfNode(node *corev1.Node) string {
-	rest, ours := strings.CutPrefix(node.Spec.ProviderID, "slipway://")
+	rest, ours := strings.CutPrefix(node.Spec.ProviderID, ProviderIDPrefix)
 	if !ours {
 		return ""
 	}

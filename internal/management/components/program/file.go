@@ -81,8 +81,24 @@ func Check(deployment *appsv1.Deployment) error {
 		if container.RestartPolicy != nil {
 			return fmt.Errorf("Deployment %s has the sidecar %s, which slipway up cannot run; use a management cluster with nodes", deployment.Name, container.Name)
 		}
+		if volume := movedVolume(&deployment.Spec.Template.Spec, container); volume != "" {
+			return fmt.Errorf("Deployment %s mounts volume %s at two paths, which slipway up cannot link; use a management cluster with nodes", deployment.Name, volume)
+		}
 	}
 	return nil
+}
+
+// movedVolume returns an emptyDir that an init container shares with the main one at another path. Programs share folders by their paths.
+func movedVolume(pod *corev1.PodSpec, init corev1.Container) string {
+	for _, own := range init.VolumeMounts {
+		isEmpty := slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == own.Name && v.EmptyDir != nil })
+		if isEmpty && slices.ContainsFunc(Manager(pod).VolumeMounts, func(m corev1.VolumeMount) bool {
+			return m.Name == own.Name && filepath.Clean(m.MountPath) != filepath.Clean(own.MountPath)
+		}) {
+			return own.Name
+		}
+	}
+	return ""
 }
 
 // File is a program that runs on this machine.

@@ -15,7 +15,6 @@ import (
 	"syscall"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/slipway-project/slipway/internal/management/components/image"
@@ -40,11 +39,6 @@ func (o Origin) key() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(o.D
 
 // Same reports whether both are the same program of the same digest.
 func (o Origin) Same(other Origin) bool { return o.key() == other.key() }
-
-// HasOrigin reports whether the program of a Deployment is one of these.
-func HasOrigin(deployment *appsv1.Deployment, origins []Origin) bool {
-	return slices.ContainsFunc(origins, func(o Origin) bool { return o.key() == keysOf(deployment)[0] })
-}
 
 // FromImage returns the program of a container, for Store.Download. The container gets the digest and the command of the image.
 func FromImage(from image.Image, container *corev1.Container) (*File, error) {

@@ -48,6 +48,19 @@ func (s *Store) Find(deployment *appsv1.Deployment) string {
 	return s.find(deployment.Labels[clusterv1.ProviderNameLabel], keysOf(deployment)[0])
 }
 
+// OwnFile returns the main program of a Deployment if it is a file of the user, which the store keeps under its checksum; otherwise nil.
+func (s *Store) OwnFile(deployment *appsv1.Deployment) (*File, error) {
+	path := s.Find(deployment)
+	if path == "" {
+		return nil, nil
+	}
+	file, err := Open(path)
+	if err != nil || file.key != filepath.Base(path) {
+		return nil, err
+	}
+	return file, nil
+}
+
 func (s *Store) find(provider, key string) string {
 	folder := s.folder(provider)
 	if folder == "" || !checksumPattern.MatchString(key) {

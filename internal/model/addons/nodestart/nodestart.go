@@ -12,7 +12,9 @@ import (
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -74,6 +76,8 @@ type Start struct {
 	// PodsRead is false in the first seconds, and after a failed read. CloudPods are from the whole cluster, NodePods from the Node.
 	PodsRead            bool
 	CloudPods, NodePods []corev1.Pod
+	// DaemonSets are read if the Node lacks both parts.
+	DaemonSets []appsv1.DaemonSet
 }
 
 // Of returns nil for a Node that lacks no Part. notBefore protects against a late clock on the node.
@@ -97,7 +101,8 @@ func (s *Start) IsSlow(now time.Time) bool { return now.Sub(s.Since) >= addons.Q
 func (s *Start) Explain(now time.Time) (reason, message string) {
 	var parts []string
 	needsNetwork := true // until the taint is gone, the Pods of a network may not be created
-	if LacksCloudController(s.Node) {
+	follower := s.followingCloudController()
+	if LacksCloudController(s.Node) && follower == "" {
 		pod := worst(cloudControllers(s.CloudPods))
 		detail, stuck := s.judge(pod, now)
 		switch {
@@ -114,12 +119,35 @@ func (s *Start) Explain(now time.Time) (reason, message string) {
 	}
 	if LacksNetwork(s.Node) {
 		detail, stuck := s.judge(worst(networkAgents(s.NodePods)), now)
-		parts = append(parts, fmt.Sprintf("Node %s %s%s", s.Node.Name, Network, detail))
+		parts = append(parts, fmt.Sprintf("Node %s %s%s%s", s.Node.Name, Network, follower, detail))
 		if stuck && needsNetwork {
 			reason = cmp.Or(reason, NoNetworkReason)
 		}
 	}
 	return reason, strings.Join(parts, Separator)
+}
+
+// NetworkFirst is in the message of a Node that gets its provider ID only after its Pod network.
+const NetworkFirst = "starts the cloud controller only then"
+
+// followingCloudController names a DaemonSet that does not tolerate a Node without a network, as that of AWS; it is empty without one.
+func (s *Start) followingCloudController() string {
+	if !LacksCloudController(s.Node) || !LacksNetwork(s.Node) || len(cloudControllers(s.CloudPods)) > 0 {
+		return ""
+	}
+	for _, set := range s.DaemonSets {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: set.Name}, Spec: set.Spec.Template.Spec}
+		if isCloudController(pod) && tolerates(pod, Taint) && !tolerates(pod, corev1.TaintNodeNotReady) {
+			return fmt.Sprintf(", and DaemonSet %s/%s %s", set.Namespace, set.Name, NetworkFirst)
+		}
+	}
+	return ""
+}
+
+func tolerates(pod *corev1.Pod, key string) bool {
+	return slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool {
+		return (t.Key == key || t.Key == "") && (t.Effect == corev1.TaintEffectNoSchedule || t.Effect == "")
+	})
 }
 
 // judge describes a Pod, which may be nil, unless it is ready. One that only takes its time, as for a download, is never stuck.
@@ -159,10 +187,7 @@ func cloudControllers(pods []corev1.Pod) []corev1.Pod {
 	if len(named) > 0 {
 		return named
 	}
-	return where(pods, func(pod *corev1.Pod) bool {
-		tolerates := slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == Taint || t.Key == "" })
-		return tolerates && strings.Contains(pod.Name, "cloud")
-	})
+	return where(pods, func(pod *corev1.Pod) bool { return tolerates(pod, Taint) && strings.Contains(pod.Name, "cloud") })
 }
 
 func isCloudController(pod *corev1.Pod) bool {

@@ -3,9 +3,11 @@
 package nodestart
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -54,5 +56,25 @@ func TestExplain(t *testing.T) {
 		if waits := WaitsIn(message); reason != test.reason || len(waits) != 2 || waits[0].Cause != test.cause || waits[1].Part != Network {
 			t.Errorf("%s: got %q: %s", name, reason, message)
 		}
+	}
+}
+
+func TestCloudControllerThatNeedsTheNetwork(t *testing.T) {
+	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	start := Of(&corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: "n"}, Spec: corev1.NodeSpec{Taints: []corev1.Taint{{Key: Taint}}},
+		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "False", Message: "reason:NetworkPluginNotReady"}}},
+	}, now.Add(-time.Hour))
+	start.PodsRead, start.DaemonSets = true, []appsv1.DaemonSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "aws-cloud-controller-manager"}}}
+	pod := &start.DaemonSets[0].Spec.Template.Spec
+	pod.Tolerations = []corev1.Toleration{{Key: Taint}, {Key: corev1.TaintNodeNotReady, Effect: corev1.TaintEffectNoExecute}}
+	reason, message := start.Explain(now)
+	if waits := WaitsIn(message); reason != NoNetworkReason || len(waits) != 1 || waits[0].Part != Network || !strings.Contains(message, NetworkFirst) {
+		t.Errorf("got %q: %s", reason, message)
+	}
+	// This one has no Pod for another reason, such as its node selector.
+	pod.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	if reason, message := start.Explain(now); reason != NoCloudControllerReason {
+		t.Errorf("got %q: %s", reason, message)
 	}
 }

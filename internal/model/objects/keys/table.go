@@ -120,6 +120,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/expires", On: "ServiceAccount", Role: Record, Type: text},
 	{Name: "slipway.dev/built-in", On: "Provider", Role: Record, Type: text},
 	{Name: "slipway.dev/certificates-expire", On: "Provider", Role: Record, Type: text},
+	{Name: "slipway.dev/components", On: "Provider", Role: Record, Type: text},
 	{Name: "slipway.dev/kinds", On: "Provider", Role: Record, Type: text},
 	{Name: "slipway.dev/unfinished", On: "Provider", Role: Record, Type: text},
 	{Name: "slipway.dev/loopback-port", On: "component of a provider", Role: Record, Type: text},

@@ -62,6 +62,23 @@ type Owner struct {
 	Conditions []metav1.Condition
 }
 
+// InfrastructureKind returns the kind that decides which features a cluster has. Hosts keep theirs in the cluster of another provider.
+func InfrastructureKind(cluster *clusterv1.Cluster, owners []Owner) string {
+	for _, owner := range owners {
+		var kind string
+		switch object := owner.Object.(type) {
+		case *controlplanev1.KubeadmControlPlane:
+			kind = object.Spec.MachineTemplate.Spec.InfrastructureRef.Kind
+		case *clusterv1.MachineDeployment:
+			kind = object.Spec.Template.Spec.InfrastructureRef.Kind
+		}
+		if kind != "" && !features.OfOtherProvider(kind) {
+			return kind
+		}
+	}
+	return cluster.Spec.InfrastructureRef.Kind
+}
+
 // IsControlPlane is false for a control plane of another provider, which gets no settings.
 func (o Owner) IsControlPlane() bool { return o.Kind == controlplanev1.KubeadmControlPlaneKind }
 
@@ -183,7 +200,7 @@ func (r *remarks) obstacle(field, text string) (State, string) {
 	case !on:
 	case field == effective.ClosePorts && !onHosts && infrastructure != "":
 		return WithoutEffect, "the cluster does not run on Hosts"
-	case needsFeature && features.OfOtherProvider(infrastructure):
+	case needsFeature && features.OfOtherProvider(InfrastructureKind(r.cluster, r.owners)):
 		return WithoutEffect, feature.Check(infrastructure).Error()
 	case field == effective.Policies && r.final[effective.Provider].Value == effective.OwnNetwork:
 		return WithoutEffect, "the cluster has its own Pod network"

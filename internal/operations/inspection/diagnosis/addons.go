@@ -46,11 +46,17 @@ func LacksAddons(cluster *clusterv1.Cluster) bool {
 		(addons.IsOutage(ready.Reason) || conditions.HasStatus(cluster.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue))
 }
 
-// Lag is the time for which a problem can outlast its cause: a Pod is ready only at its next probe, Pods that a Node waits for are
-// polled, and providers and Helm repeat failed requests after pauses.
+// slowStart is the time that a cloud controller or a Pod network may still need when it is reported as missing. An operator, as that of
+// Calico, creates the Pods only after it has started, and kube-proxy waits a minute for the address of its Node.
+const slowStart = 6 * time.Minute
+
+// Lag is the time for which a problem can outlast its cause: a Pod is ready only at its next probe, and providers and Helm repeat failed
+// requests after pauses.
 func (p Problem) Lag() time.Duration {
-	refusal, _ := RefusalIn(p.Object, p.Condition.Message)
-	if IsAboutAddons(p.Condition) || lacksStart(p.Condition) || refusal != "" || clustertree.IsOfCharts(p.Kind) {
+	switch refusal, _ := RefusalIn(p.Object, p.Condition.Message); {
+	case lacksStart(p.Condition), refusal == NoCapacity:
+		return slowStart
+	case IsAboutAddons(p.Condition), refusal != "", clustertree.IsOfCharts(p.Kind):
 		return addons.QuietPeriod
 	}
 	return 0

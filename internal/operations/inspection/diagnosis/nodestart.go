@@ -36,9 +36,10 @@ func lacksStart(c metav1.Condition) bool {
 	return c.Type == clusterv1.NodeHealthyCondition && (c.Reason == nodestart.NoCloudControllerReason || c.Reason == nodestart.NoNetworkReason)
 }
 
-// startEndsWait is false for the Pod network that a user has chosen to install after the command.
+// startEndsWait is false for the Pod network that a user has chosen to install after the command, unless no Node can join without it.
 func startEndsWait(tree clustertree.Tree, c metav1.Condition) bool {
-	return lacksStart(c) && (c.Reason != nodestart.NoNetworkReason || tree.Cluster == nil || !effective.Of(tree.Cluster).OwnNetwork.Or(true))
+	comesLater := c.Reason == nodestart.NoNetworkReason && tree.Cluster != nil && effective.Of(tree.Cluster).OwnNetwork.Or(true)
+	return lacksStart(c) && (!comesLater || strings.Contains(c.Message, nodestart.NetworkFirst))
 }
 
 // taintedNodes returns the Machines that are ready although no cloud controller has initialized their Node. Their kubelet sets the provider ID.

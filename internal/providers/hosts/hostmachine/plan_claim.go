@@ -30,7 +30,7 @@ func planClaim(s Snapshot) plan.Decision {
 	}
 	owner := fmt.Sprintf("Machine %s/%s of Cluster %s", s.Machine.Namespace, s.Machine.Name, s.Cluster.Name)
 	// A later machine on the same Host has another ID, so their Nodes cannot be confused.
-	providerID := fmt.Sprintf("slipway://%s/%s", s.Host.Name, claim.ID)
+	providerID := fmt.Sprintf("%s%s/%s", hosts.ProviderIDPrefix, s.Host.Name, claim.ID)
 	return plan.Act("Claiming", "",
 		operations.Do(operations.Claim{On: on(s), Owner: owner}, "so that no other management cluster takes it"),
 		hosts.PatchSpec(hosts.MachineKind, s.HostMachine, "the host has its claim file", plan.PatchOperation{Op: "add", Path: "/spec/providerID", Value: providerID}))
