@@ -2663,11 +2663,11 @@ spec:
       "slipway.dev/ignored-fields", "slipway.dev/release-inputs", "slipway.dev/kept-for-data",
       "storage.slipway.dev/last-task", "storage.slipway.dev/cordon", "storage.slipway.dev/copy-of",
       "storage.slipway.dev/switched", "storage.slipway.dev/progress", "slipway.dev/expires",
-      "slipway.dev/built-in", "slipway.dev/certificates-expire", "slipway.dev/kinds",
-      "slipway.dev/unfinished", "slipway.dev/loopback-port", "slipway.dev/overrides",
-      "slipway.dev/provider-state", "slipway.dev/settings", "slipway.dev/nodes-version",
-      "slipway.dev/program", "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held",
-      "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
+      "slipway.dev/built-in", "slipway.dev/certificates-expire", "slipway.dev/components",
+      "slipway.dev/kinds", "slipway.dev/unfinished", "slipway.dev/loopback-port",
+      "slipway.dev/overrides", "slipway.dev/provider-state", "slipway.dev/settings",
+      "slipway.dev/nodes-version", "slipway.dev/program", "slipway.dev/cordoned-for-update",
+      "slipway.dev/scale-down-held", "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
     name: unknown
 ---
 apiVersion: admissionregistration.k8s.io/v1
