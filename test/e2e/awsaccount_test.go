@@ -139,12 +139,18 @@ func (a *awsAccount) startSimulator(versions []string) {
 	a.must(err)
 	defer output.Close()
 	arguments := []string{"-address", a.address.String()}
+	var pulled []string
 	for _, version := range versions {
-		arguments = append(arguments, "-image", fmt.Sprintf("%s=localhost/%s:%[1]s", version, a.network.ID))
+		image := "localhost/" + a.network.ID + ":" + version
+		list, err := exec.Command("docker", "run", "--rm", "--network=none", "--entrypoint=kubeadm", image,
+			"config", "images", "list", "--kubernetes-version", version).Output()
+		a.must(err)
+		arguments = append(arguments, "-image", version+"="+image)
+		pulled = append(pulled, regexp.MustCompile(`\S+/(kube-proxy|coredns):\S+`).FindAllString(string(list), -1)...)
 	}
 	simulator := exec.Command(filepath.Join(a.work, "simulator"), slices.Concat(arguments, []string{"--"}, a.network.MachineFlags(), []string{
 		"--network=" + a.network.ID, "--dns=127.0.0.1", "--volume=" + filepath.Join(repoRoot, "test/aws/machine") + ":/machine:ro",
-		"--volume=" + filepath.Join(a.work, "cloudcontroller") + ":/cloudcontroller:ro",
+		"--volume=" + filepath.Join(a.work, "cloudcontroller") + ":/cloudcontroller:ro", "--env=IMAGES=" + strings.Join(pulled, " "),
 	})...)
 	simulator.Stderr = output
 	a.must(simulator.Start())

@@ -15,11 +15,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// createSmallCluster creates one control plane, without the labels that select the page's charts.
+// createSmallCluster creates one control plane, with the template's cloud controller and without a Pod network.
 func (s *awsSite) createSmallCluster(name, at string) {
 	s.t.Helper()
 	s.mustSlipway("create", "cluster", name, "--provider", "aws", "--kubernetes-version", at, "--set", "AWS_REGION=us-east-1", "--set", "AWS_SSH_KEY_NAME=default",
-		"--set", "AWS_CONTROL_PLANE_MACHINE_TYPE=t3.large", "--set", "AWS_NODE_MACHINE_TYPE=t3.large", "--label", "ccm=none", "--label", "csi=none")
+		"--set", "AWS_CONTROL_PLANE_MACHINE_TYPE=t3.large", "--set", "AWS_NODE_MACHINE_TYPE=t3.large", "--label", "csi=none")
 }
 
 func (s *awsSite) setCredentials(credentials string) {
@@ -54,17 +54,19 @@ func (s *awsSite) testCausesOfFailures(*testing.T) {
 	s.expectWhy("first", "AuthFailure", "credentials", "slipway provider upgrade")
 	s.setCredentials(validAWSCredentials)
 
-	s.createSmallCluster("imageless", "v1.35.0")
+	s.createSmallCluster("imageless", "v1.99.0")
 	s.expectWhy("first", "VcpuLimitExceeded", "quota")
 	s.account.request(http.MethodPost, "/quota?instances=16")
-	s.expectWhy("imageless", "found no AMIs", "machine image")
+	s.expectWhy("imageless", "found no AMIs", "machine image", "kubectl edit kubeadmcontrolplane")
+	s.mustKubectl("", "patch", "kubeadmcontrolplane", "imageless-control-plane", "--type=merge", "--patch", fmt.Sprintf(`{"spec": {"version": %q}}`, s.from))
+	eventually(s.t, reportTimeout, "the older version gets an instance", func() string { return unless(fmt.Sprint(len(s.account.instances())), "2") })
 	s.mustSlipway("delete", "cluster", "imageless", "--wait")
 
-	s.expectWhy("first", "cloud controller", "chart")
-	s.mustKubectl("", "label", "cluster", "first", "--overwrite", "ccm=chart")
-	s.mustKubectl("", "wait", "machines", "--all", "--for=jsonpath={.status.nodeRef.name}", "--timeout=3m")
-	s.expectWhy("first", "Pod network", "chart")
+	// The template's cloud controller starts only on a Node with a network, and its image is in no registry here.
+	s.expectWhy("first", "waits for a Pod network", "DaemonSet kube-system/aws-cloud-controller-manager", "HelmChartProxy for a Pod network")
 	s.mustKubectl("", "label", "cluster", "first", "network=chart")
+	s.expectWhy("first", "waits for a cloud controller", "cannot get the image")
+	s.mustKubectl("", "label", "cluster", "first", "--overwrite", "ccm=chart")
 	s.waitForMachines(map[string]int{"first": 1}, s.from)
 	s.mustSlipway("delete", "cluster", "first", "--wait")
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -91,7 +92,11 @@ func networkStep(tree clustertree.Tree) diagnosis.Step {
 		count, _ := tree.AppliedResources(set)
 		applied, all = applied+count, all+len(set.Spec.Resources)
 	}
-	return diagnosis.Step{Title: "Network", Done: applied >= all, Detail: fmt.Sprintf("%d of %s applied", applied, phrase.Plural(all, "resource"))}
+	title := "Network"
+	if tree.Cluster != nil && features.OfOtherProvider(tree.Cluster.Spec.InfrastructureRef.Kind) {
+		title = "Resource sets" // they may bring anything
+	}
+	return diagnosis.Step{Title: title, Done: applied >= all, Detail: fmt.Sprintf("%d of %s applied", applied, phrase.Plural(all, "resource"))}
 }
 
 func firstProblem(list []diagnosis.Problem) string {
