@@ -12,7 +12,8 @@ spec:
     - {apiGroups: [cluster.x-k8s.io], apiVersions: [v1beta2], resources: [machinedeployments, machinesets], operations: [CREATE, UPDATE]}
   matchConditions:
   - name: empty
-    expression: size(object.spec.?selector.matchLabels.orValue({})) + size(object.spec.?selector.matchExpressions.orValue([])) == 0
+    expression: >-
+      ["matchLabels", "matchExpressions"].all(field, dyn(object).spec.?selector[?field].orValue(null) == null || size(dyn(object).spec.selector[field]) == 0)
   - name: name-is-a-label-value
     expression: has(object.metadata.name) && size(object.metadata.name) <= 63
   # A selector cannot change. An update keeps the labels when the manifest is applied again.

@@ -56,6 +56,7 @@ func TestAWS(t *testing.T) {
 		s.waitForMachines(map[string]int{"demo": 4}, from)
 		s.expectZones(t)
 	})
+	s.step("autoscaler", s.testAutoscalerAccess)
 	s.step("missing features", s.testMissingFeatures)
 	s.step("terminated instance", s.testTerminatedInstance)
 	s.stage("upgrade", func(t *testing.T) {
@@ -104,6 +105,15 @@ func (s *awsSite) expectZones(t *testing.T) {
 	slices.Sort(zones)
 	if !slices.Equal(zones, []string{"us-east-1a", "us-east-1b", "us-east-1c"}) {
 		t.Errorf("the control plane is in the zones %v", zones)
+	}
+}
+
+// testAutoscalerAccess needs a selector, which the template leaves out with "matchLabels: null".
+func (s *awsSite) testAutoscalerAccess(t *testing.T) {
+	s.mustKubectl("", "annotate", "machinedeployment", "demo-md-0", clusterv1.AutoscalerMinSizeAnnotation+"=1", clusterv1.AutoscalerMaxSizeAnnotation+"=3")
+	if got := s.slipway("access", "autoscaler", "demo", "--server", "management.test:6443", "--output-dir", t.TempDir()); got.exitCode != 0 ||
+		strings.Contains(got.stderr, "selector") {
+		t.Errorf("access autoscaler: %s", got)
 	}
 }
 

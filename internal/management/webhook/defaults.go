@@ -16,7 +16,12 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
-const defaultsPath = "/defaults"
+const (
+	defaultsPath = "/defaults"
+	// noLabels also matches null, which most published templates have. The server removes it only after the admission.
+	noLabels = `object.spec.?selector.orValue(null) == null || object.spec.selector.?matchLabels.orValue(null) == null || ` +
+		`size(object.spec.selector.matchLabels) == 0`
+)
 
 // Defaults returns the webhook that fills empty selectors and keeps the size of autoscaled groups. It needs a URL and its authority.
 // The controllers work without both, so a failure refuses nothing.
@@ -33,7 +38,7 @@ func (e Endpoint) Defaults() *admissionv1.MutatingWebhookConfiguration {
 				Rule: admissionv1.Rule{APIGroups: []string{clusterv1.GroupVersion.Group}, APIVersions: []string{"*"},
 					Resources: []string{"machinedeployments", "machinesets"}},
 			}},
-			MatchConditions: []admissionv1.MatchCondition{{Name: "incomplete", Expression: `size(object.spec.?selector.matchLabels.orValue({})) == 0 || ` +
+			MatchConditions: []admissionv1.MatchCondition{{Name: "incomplete", Expression: noLabels + ` || ` +
 				`oldObject != null && (object.spec.?replicas.orValue(1) == 1 && oldObject.spec.?replicas.orValue(1) != 1 || ` +
 				`object.spec.?template.metadata.labels != oldObject.spec.?template.metadata.labels)`}},
 		}},
