@@ -253,7 +253,8 @@ func (t *tool) revokeAccess(ctx context.Context, flags accountFlags, name string
 		return fmt.Errorf("there is no user %s; see: slipway access list%s", name, flags.words())
 	}
 	if isAutoscaler {
-		newProgress(t.err, t.now).println("The access of %s has ended. Its groups keep their present sizes.", name)
+		newProgress(t.err, t.now).println("The access of %s has ended. Its groups keep their present sizes. "+
+			"Wait a minute before you create another, or the old kubeconfigs work again until then.", name)
 		return nil
 	}
 	newProgress(t.err, t.now).println("The access of %s has ended, and personal certificates expire within 24 hours. "+

@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
@@ -43,6 +44,8 @@ type statusReport struct {
 	Clusters        []clusterSummary       `json:"clusters"`
 	ContainerEngine engineSummary          `json:"containerEngine"`
 	Orphans         []orphanSummary        `json:"orphans"`
+	// Providers are the installed ones.
+	Providers []components.Provider `json:"providers,omitempty"`
 	// MissingBuilds are the commands for the bundles and node images that a restored management cluster lacks.
 	MissingBuilds []string `json:"missingBuilds,omitempty"`
 	// Problem describes missing information.
@@ -143,6 +146,11 @@ func fillStatus(ctx context.Context, report *statusReport) error {
 		}
 		report.Clusters = append(report.Clusters, summary)
 	}
+	providers, err := components.List(ctx, m.client, time.Now())
+	if err != nil {
+		report.Problem = operations.ErrorText(err)
+	}
+	report.Providers = slices.DeleteFunc(providers, func(p components.Provider) bool { return p.Health == components.BuiltInHealth })
 	report.onlyHosts = len(clusters.Items) > 0 && !slices.ContainsFunc(clusters.Items, func(cluster clusterv1.Cluster) bool {
 		return cluster.Spec.InfrastructureRef.Kind != hostsv1.HostClusterKind
 	})
@@ -258,6 +266,9 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 		fmt.Fprintf(out, "\nContainer engine: %s\n", engine.Problem)
 	} else if engine.Name != "" {
 		fmt.Fprintf(out, "\nContainer engine: %s %s at %s\n", engine.Name, engine.Version, engine.Host)
+	}
+	for _, provider := range report.Providers {
+		fmt.Fprintf(out, "Provider %s %s: %s\n", provider.Name, provider.Version, strings.TrimSuffix(string(provider.Health)+"; "+describeHealth(provider), "; "))
 	}
 	fmt.Fprintln(out)
 	if len(report.Clusters) == 0 && !report.ManagementCluster.Healthy {

@@ -117,13 +117,13 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 	}
 	p.start(fmt.Sprintf("Applying %s of %s %s", phrase.Plural(len(prepared.Objects), "object"), prepared.Name, prepared.Version))
 	if err := installer.Apply(ctx, prepared); err != nil {
-		return withHint(err, "Correct the cause and run the command again, or undo it with: slipway provider remove %s", prepared.Name)
+		return withHint(err, "Correct the cause and run the command again%s", prepared.Undo())
 	}
 	p.done("")
 	state := "is installed; see its health with: slipway provider list"
 	if flags.timeout > 0 {
 		p.start("Starting the provider")
-		if err := waitForProvider(ctx, installer, components.Provider{Name: prepared.Name, Namespace: prepared.Namespace}, flags.timeout, p); err != nil {
+		if err := waitForProvider(ctx, installer, prepared, flags.timeout, p); err != nil {
 			return err
 		}
 		p.done("")
@@ -215,10 +215,11 @@ func download(ctx context.Context, source components.Source) ([]byte, error) {
 	return downloads.Read(ctx, source.URL, source.Official, manifest.MaxBytes)
 }
 
-func waitForProvider(ctx context.Context, installer components.Installer, provider components.Provider, timeout time.Duration, p *progress) error {
+func waitForProvider(ctx context.Context, installer components.Installer, prepared *components.Prepared, timeout time.Duration, p *progress) error {
+	provider := components.Provider{Name: prepared.Name, Namespace: prepared.Namespace}
 	notReady := func(string) error {
 		return withHint(fmt.Errorf("provider %s is installed, but not ready: %s", provider.Name, describeHealth(provider)),
-			"Correct the cause and run slipway provider upgrade, or undo the installation with: slipway provider remove %s", provider.Name)
+			"Correct the cause, and repeat this command as slipway provider upgrade%s", prepared.Undo())
 	}
 	return operations.Wait{Limit: timeout, Report: p.setDetail, Late: notReady}.Until(ctx, func(ctx context.Context) (string, error) {
 		if err := provider.ReadHealth(ctx, installer.Client); err != nil || provider.Health == components.Ready {

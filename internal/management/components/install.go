@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // Installer changes the providers of a management cluster. Each operation can be repeated after an interruption.
@@ -63,10 +64,23 @@ type Prepared struct {
 
 	// resumed is true after an interrupted command.
 	resumed bool
+	// earlierCommand applies the installed release again.
+	earlierCommand string
 	// programs has the files of each Deployment in the order of program.Containers, and files has each once. Both are empty for Pods.
 	programs map[string][]*program.File
 	files    []*program.File
 	kinds    []schema.GroupKind
+}
+
+// Undo continues a sentence with the way back from a failed installation or upgrade. It is empty if the version stays.
+func (p *Prepared) Undo() string {
+	switch p.Previous {
+	case "":
+		return ", or undo it with: " + shell.Command("slipway provider remove %s", p.Name)
+	case p.Version:
+		return ""
+	}
+	return ", or go back with: " + p.earlierCommand
 }
 
 // Discard removes the downloads that Apply has not used.
@@ -147,7 +161,7 @@ func (p *Prepared) recordSettings(deployment *appsv1.Deployment) error {
 func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
 	switch {
 	case installed == nil && upgrade:
-		return fmt.Errorf("provider %s is not installed; use: slipway provider install", p.Name)
+		return fmt.Errorf("provider %s is not installed; repeat this command as slipway provider install", p.Name)
 	case installed == nil:
 		return nil
 	case installed.has(builtInAnnotation):
@@ -158,9 +172,10 @@ func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
 		return fmt.Errorf("provider %[1]s is installed in version %[2]s, and the release that was found, %[3]s, is older; name the version: %[1]s:%[2]s keeps it, and %[1]s:%[3]s downgrades",
 			p.Name, installed.version(), p.Version)
 	case !upgrade && installed.version() != p.Version && !installed.has(unfinishedAnnotation):
-		return fmt.Errorf("provider %s is installed in version %s; to change it to %s, use: slipway provider upgrade", p.Name, installed.version(), p.Version)
+		return fmt.Errorf("provider %s is installed in version %s; to change it to %s, repeat this command as slipway provider upgrade",
+			p.Name, installed.version(), p.Version)
 	}
-	p.Previous, p.resumed = installed.version(), installed.has(unfinishedAnnotation)
+	p.Previous, p.resumed, p.earlierCommand = installed.version(), installed.has(unfinishedAnnotation), installed.upgradeCommand()
 	return nil
 }
 

@@ -184,7 +184,7 @@ func (s server) testInstall(t *testing.T, text string) {
 		t.Errorf("the provider has %v and %v, its operator %v and %v", own.Args, own.Env, other.Args, other.Env)
 	}
 	expectError(t, s.install(t, text, Source{Name: "infrastructure-other"}, Request{}), "belongs to provider infrastructure-rack")
-	expectError(t, s.install(t, text, Source{Version: "v0.2.0"}, Request{}), "use: slipway provider upgrade")
+	expectError(t, s.install(t, text, Source{Version: "v0.2.0"}, Request{}), "as slipway provider upgrade")
 
 	s.expectInjection(t, "")
 	must(t, s.Client.Create(t.Context(), parseObject(t, laterCRD)))

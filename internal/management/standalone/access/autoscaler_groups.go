@@ -19,7 +19,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
-	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -106,7 +105,7 @@ func (m Manager) readGroups(ctx context.Context, cluster *clusterv1.Cluster) (gr
 	for _, d := range deployments.Items {
 		if d.Spec.ClusterName == cluster.Name {
 			fixed := slices.ContainsFunc(described.MachineDeployments, func(t clusterv1.MachineDeploymentTopology) bool {
-				return t.Replicas != nil && topology.GroupOf(&d) == topology.DeploymentGroup(t.Name)
+				return t.Replicas != nil && d.Labels[clusterv1.ClusterTopologyMachineDeploymentNameLabel] == t.Name
 			})
 			groups = append(groups, group{&d, clusterv1.MachineDeploymentKind, d.Spec.Template.Spec, isEmpty(d.Spec.Selector), fixed})
 		}
@@ -120,7 +119,7 @@ func (m Manager) readGroups(ctx context.Context, cluster *clusterv1.Cluster) (gr
 	for _, p := range pools.Items {
 		if p.Spec.ClusterName == cluster.Name {
 			fixed := slices.ContainsFunc(described.MachinePools, func(t clusterv1.MachinePoolTopology) bool {
-				return t.Replicas != nil && topology.GroupOf(&p) == topology.PoolGroup(t.Name)
+				return t.Replicas != nil && p.Labels[clusterv1.ClusterTopologyMachinePoolNameLabel] == t.Name
 			})
 			groups = append(groups, group{&p, "MachinePool", p.Spec.Template.Spec, false, fixed})
 		}
@@ -135,7 +134,7 @@ func (m Manager) warningsOf(ctx context.Context, cluster *clusterv1.Cluster, g g
 		}
 	}
 	add(g.fixed, "the Cluster sets the size of %s back; remove its replicas from spec.topology.workers.")
-	add(g.emptySelector, "%s has an empty selector, so the autoscaler counts all Machines of the cluster; replace it by a group with a selector.")
+	add(g.emptySelector, "%s has an empty selector, so the autoscaler counts all Machines of the cluster; see docs/concepts/validation.md#empty-selectors.")
 	add(low == 0 && m.lacksCapacity(ctx, g), "%s cannot grow from zero while its template has no status.capacity; give it the annotations "+
 		capacityPrefix+"cpu and "+capacityPrefix+"memory.")
 	add(low == 0 && effective.Of(cluster).RunPodsWithoutWorkers.Or(false),
