@@ -68,7 +68,7 @@ func forward(address string, registered func() []string) (*forwarder, error) {
 }
 
 // checker verifies no certificate, like the checks of AWS.
-var checker = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec
+var checker = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 
 func isHealthy(address string) bool {
 	response, err := checker.Get("https://" + net.JoinHostPort(address, apiPort) + "/readyz")

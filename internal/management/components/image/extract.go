@@ -33,7 +33,7 @@ func (i Image) Extract(ctx context.Context, program, target, data string, progre
 	if err != nil {
 		return err
 	}
-	defer os.Remove(spool.Name())
+	defer func() { _ = os.Remove(spool.Name()) }() // the caller removes the folder anyway
 	defer spool.Close()
 	return withImage(ctx, i.Pinned(), func(_ v1.Hash, build v1.Image, config v1.Config) error {
 		files := newTree(spool)

@@ -57,7 +57,7 @@ func (t *task) poll(ctx context.Context, work func(context.Context) error) bool 
 func (t *task) reset() {
 	if t.result != nil {
 		t.cancel()
-		<-t.result
+		t.failure = <-t.result
 	}
 	*t = task{}
 }

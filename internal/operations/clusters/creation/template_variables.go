@@ -126,7 +126,8 @@ func (v variables) withMissing(value string) map[string]string {
 
 // complete refuses unknown and missing variables, and copies the version and the numbers to spec.
 func (v variables) complete(r TemplateRequest, spec *Spec, file string) (err error) {
-	for _, name := range v.unused() {
+	if unused := v.unused(); len(unused) > 0 {
+		name := unused[0]
 		if flag := variableFlags[name]; flag != "" && r.Given(flag) {
 			return operations.UsageErrorf("--%s: %s has no variable %s; omit the flag, or choose another --flavor", flag, file, name)
 		}
