@@ -121,6 +121,11 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}, {"Machine", hostileName, "-o", "json"}},
 		"slipway ui":                 {{"--context", hostileText}, {"--kubeconfig", hostileText}}, // it prints no objects; the tests in web/ cover the page
 	}
+	lines["slipway access autoscaler"] = [][]string{
+		{hostileName, "--output-dir", t.TempDir(), "--server", hostileText}, {hostileText, "--output-dir", t.TempDir()},
+	}
+	lines["slipway create cluster"] = append(lines["slipway create cluster"],
+		[]string{"demo", "--provider", hostileText}, []string{"demo", "--provider", "aws", "--flavor", hostileText})
 	lines["slipway maintenance override"] = [][]string{{hostileName, "--for", "1h"}, {hostileName, "--end"}}
 	tool, _, _ := newTool()
 	forEachCommand(tool.rootCommand(), func(command *cobra.Command) {

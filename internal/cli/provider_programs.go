@@ -29,12 +29,13 @@ func (t *tool) connectInstaller(ctx context.Context, flags targetFlags) (compone
 	}
 	installer := components.Installer{Config: m.config, Client: m.client, Wrap: m.withWarnings}
 	if state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig)); local {
-		dir, err := datadir.ProvidersDir(state.Home)
+		dir, record, err := datadir.ProviderPaths(state.Home)
 		if err != nil {
 			return installer, err
 		}
 		installer.Store = &program.Store{
 			Dir:      dir,
+			Record:   record,
 			FreePort: func(wanted int, taken ...int) (int, error) { return ports.Free(state.Home, wanted, taken...) },
 			Others: func() ([]appsv1.Deployment, error) {
 				list := &appsv1.DeploymentList{}
@@ -70,7 +71,7 @@ func (m *managementCluster) checkEnabled(ctx context.Context, flags targetFlags,
 
 // runPrograms runs the programs of providers beside a management cluster until stop is called.
 func runPrograms(ctx context.Context, home string, m *standalone.ManagementCluster, log logr.Logger) (stop func(), err error) {
-	dir, err := datadir.ProvidersDir(home)
+	dir, record, err := datadir.ProviderPaths(home)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +86,7 @@ func runPrograms(ctx context.Context, home string, m *standalone.ManagementClust
 		return nil, err
 	}
 	runner := &program.Runner{
-		Store: &program.Store{Dir: dir}, Config: config, Client: admin, Deployments: monitor.Deployments,
+		Store: &program.Store{Dir: dir, Record: record}, Config: config, Client: admin, Deployments: monitor.Deployments,
 		Start: m.StartProgram, ServiceSocket: m.ServiceSocket(), Log: log,
 	}
 	ctx, cancel := context.WithCancel(ctx)

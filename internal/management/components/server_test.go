@@ -259,7 +259,8 @@ func (s server) testProgram(t *testing.T, text string) {
 	must(t, os.WriteFile(path, []byte(script), 0o700))
 	home := filepath.Dir(s.cluster.KubeconfigPath())
 	s.Store = &program.Store{
-		Dir: filepath.Join(t.TempDir(), "providers"), Others: func() ([]appsv1.Deployment, error) { return nil, nil },
+		Dir: filepath.Join(t.TempDir(), "providers"), Record: filepath.Join(t.TempDir(), "providers.json"),
+		Others:   func() ([]appsv1.Deployment, error) { return nil, nil },
 		FreePort: func(wanted int, taken ...int) (int, error) { return ports.Free(home, wanted, taken...) },
 	}
 	// The program replaces only the image of the provider's controllers.
@@ -317,7 +318,7 @@ func (s server) testInterruptedUpgrade(t *testing.T, text string, withProgram Re
 		if image := s.deployment(t, "rack").Spec.Template.Spec.Containers[0].Image; err != nil || len(origins) != 2 || !strings.Contains(image, "@sha256:") {
 			t.Fatalf("the provider runs %s, and the record has %v: %v", image, origins, err)
 		}
-		must(t, os.Remove(s.Store.Dir+".json"))
+		must(t, os.Remove(s.Store.Record))
 	}
 	withProgram.Upgrade = true
 	must(t, s.install(t, text, Source{}, withProgram))

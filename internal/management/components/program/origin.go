@@ -124,9 +124,6 @@ func (s *Store) moveIn(provider string, file *File) error {
 	return files.SyncDir(s.folder(provider))
 }
 
-// recordPath is beside the store, because backups contain it, and no programs.
-func (s *Store) recordPath() string { return s.Dir + ".json" }
-
 // Origins returns the programs from images that the owner of the data directory has approved for a provider, the newest last.
 func (s *Store) Origins(provider string) ([]Origin, error) {
 	all, err := s.readOrigins()
@@ -135,14 +132,14 @@ func (s *Store) Origins(provider string) ([]Origin, error) {
 
 func (s *Store) readOrigins() (map[string][]Origin, error) {
 	all := map[string][]Origin{}
-	text, err := os.ReadFile(s.recordPath())
+	text, err := os.ReadFile(s.Record)
 	if errors.Is(err, fs.ErrNotExist) {
 		return all, nil
 	} else if err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(text, &all) != nil || all == nil {
-		return nil, fmt.Errorf("%s is damaged; delete it, and run slipway provider upgrade for each provider", s.recordPath())
+		return nil, fmt.Errorf("%s is damaged; delete it, and run slipway provider upgrade for each provider", s.Record)
 	}
 	return all, nil
 }
@@ -173,5 +170,5 @@ func (s *Store) changeOrigins(provider string, change func([]Origin) []Origin) e
 	if err != nil || before+len(all) == 0 {
 		return err
 	}
-	return files.Replace(s.recordPath(), append(text, '\n'), 0o600)
+	return files.Replace(s.Record, append(text, '\n'), 0o600)
 }

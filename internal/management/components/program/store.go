@@ -29,6 +29,8 @@ var checksumPattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
 // the data directory can add programs: a Deployment can merely select one.
 type Store struct {
 	Dir string
+	// Record is the file with the origins of the programs. It is outside of Dir, because backups contain it, and no programs.
+	Record string
 	// FreePort returns a port of this machine other than the given ones; the first of them, if it may be kept and is free.
 	FreePort func(wanted int, taken ...int) (int, error)
 	// Others returns the Deployments of all providers.

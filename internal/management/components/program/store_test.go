@@ -24,7 +24,8 @@ func running(t *testing.T, file *File, ports Ports) *appsv1.Deployment {
 }
 
 func TestStoreKeepsCopies(t *testing.T) {
-	store, old, next := &Store{Dir: t.TempDir() + "/providers"}, inspect(t, " -webhook-port old"), inspect(t, " -webhook-port next")
+	store := &Store{Dir: t.TempDir() + "/providers", Record: t.TempDir() + "/record"}
+	old, next := inspect(t, " -webhook-port old"), inspect(t, " -webhook-port next")
 	d, previous := running(t, next, Ports{}), running(t, old, Ports{})
 	for _, file := range []*File{old, next} {
 		must(t, store.Add(provider, file))

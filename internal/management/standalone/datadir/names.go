@@ -40,10 +40,10 @@ func EngineRecordPath(home string) (string, error) {
 const providersFolder = "providers"
 
 // providersRecordFile lists the images of these programs, so that a restored management cluster can download them again.
-const providersRecordFile = providersFolder + ".json"
+const providersRecordFile = "providers.json"
 
-// ProvidersDir returns the folder for the programs of providers in a data directory.
-func ProvidersDir(home string) (string, error) {
+// ProviderPaths returns the folder for the programs of providers in a data directory, and the record of their images.
+func ProviderPaths(home string) (folder, record string, err error) {
 	dir, err := Open(home)
-	return dir.Path(providersFolder), err
+	return dir.Path(providersFolder), dir.Path(providersRecordFile), err
 }
