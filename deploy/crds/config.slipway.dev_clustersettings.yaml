@@ -175,6 +175,11 @@ spec:
                     minItems: 1
                     type: array
                     x-kubernetes-list-type: atomic
+                  nodeAddresses:
+                    description: |-
+                      nodeAddresses serves each Service on the addresses of the nodes themselves, so two Services cannot have the same port. It has no
+                      effect on a Cluster with addresses. The built-in class for hosts switches it on for an endpoint of the type Name.
+                    type: boolean
                   subnet:
                     description: subnet contains the addresses, such as 10.0.0.0/24.
                       Set it if the hosts are in several subnets, so that only Nodes
@@ -183,6 +188,10 @@ spec:
                     pattern: ^[0-9]{1,3}([.][0-9]{1,3}){3}/[0-9]{1,2}$
                     type: string
                 type: object
+                x-kubernetes-validations:
+                - message: 'Services get either addresses or nodeAddresses: remove
+                    one'
+                  rule: '!has(self.nodeAddresses) || !self.nodeAddresses || !has(self.addresses)'
               network:
                 description: network is the network of Pods.
                 properties:
@@ -190,6 +199,11 @@ spec:
                     description: |-
                       closeInternalPorts admits only the cluster's nodes to etcd, the kubelets and the tunnel on Hosts, with or without a firewall there.
                       The built-in class for hosts switches it on.
+                    type: boolean
+                  encrypt:
+                    description: |-
+                      encrypt sends all traffic between Pods of different nodes through WireGuard, which the nodes' kernels must have. A running Cluster
+                      can switch it on. The built-in class for hosts does that for an endpoint of the type Name.
                     type: boolean
                   policies:
                     description: policies makes Slipway's Pod network enforce NetworkPolicies.
@@ -287,7 +301,9 @@ spec:
               rule: has(self.clusterName) || has(self.className) || has(self.clusterSelector)
             - message: 'two Clusters cannot share the addresses in loadBalancer: set
                 clusterName'
-              rule: '!has(self.loadBalancer) || has(self.clusterName)'
+              rule: '!has(self.loadBalancer) || has(self.loadBalancer.nodeAddresses)
+                && !has(self.loadBalancer.addresses) && !has(self.loadBalancer.subnet)
+                || has(self.clusterName)'
           status:
             default:
               observedGeneration: 0

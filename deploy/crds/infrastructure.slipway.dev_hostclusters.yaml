@@ -87,10 +87,12 @@ spec:
                   endpointType is VirtualIP if the control planes hold the address among themselves. It is then a free IPv4 address of their network.
                   With LoadBalancer, the address belongs to a load balancer that you run.
                   With Host, it is that of the Host of the only control plane, which can then never be replaced. It defaults to that of a free Host.
+                  With Name, it is a DNS name that needs no record, because each node leads it to a ready API server by itself.
                 enum:
                 - VirtualIP
                 - LoadBalancer
                 - Host
+                - Name
                 type: string
               hostSelector:
                 description: hostSelector limits the Hosts of all machines of the
@@ -149,6 +151,29 @@ spec:
           status:
             description: status is the observed state of the infrastructure.
             properties:
+              apiServers:
+                description: apiServers are the control planes behind an endpoint
+                  of the type Name.
+                items:
+                  description: APIServer is a control plane, as clients outside its
+                    cluster reach it.
+                  properties:
+                    address:
+                      description: address is the IPv4 address for a DNS record of
+                        the endpoint.
+                      maxLength: 15
+                      type: string
+                    host:
+                      description: host is the name of the Host.
+                      maxLength: 253
+                      type: string
+                  required:
+                  - address
+                  - host
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: atomic
               conditions:
                 description: conditions are the current conditions of the HostCluster.
                 items:

@@ -123,10 +123,12 @@ spec:
                           endpointType is VirtualIP if the control planes hold the address among themselves. It is then a free IPv4 address of their network.
                           With LoadBalancer, the address belongs to a load balancer that you run.
                           With Host, it is that of the Host of the only control plane, which can then never be replaced. It defaults to that of a free Host.
+                          With Name, it is a DNS name that needs no record, because each node leads it to a ready API server by itself.
                         enum:
                         - VirtualIP
                         - LoadBalancer
                         - Host
+                        - Name
                         type: string
                       hostSelector:
                         description: hostSelector limits the Hosts of all machines

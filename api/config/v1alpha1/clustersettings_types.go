@@ -53,7 +53,7 @@ type ClusterSettingsList struct {
 // ClusterSettingsSpec selects the Clusters that match all of clusterName, className and clusterSelector, and has their settings.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.clusterName) || has(self.className) || has(self.clusterSelector)",message="the settings name no Clusters: set clusterName, className, or clusterSelector, which selects all if it is {}"
-// +kubebuilder:validation:XValidation:rule="!has(self.loadBalancer) || has(self.clusterName)",message="two Clusters cannot share the addresses in loadBalancer: set clusterName"
+// +kubebuilder:validation:XValidation:rule="!has(self.loadBalancer) || has(self.loadBalancer.nodeAddresses) && !has(self.loadBalancer.addresses) && !has(self.loadBalancer.subnet) || has(self.clusterName)",message="two Clusters cannot share the addresses in loadBalancer: set clusterName"
 type ClusterSettingsSpec struct {
 	// clusterName selects one Cluster.
 	// +optional
@@ -160,6 +160,11 @@ type Network struct {
 	// +optional
 	Policies *bool `json:"policies,omitempty"`
 
+	// encrypt sends all traffic between Pods of different nodes through WireGuard, which the nodes' kernels must have. A running Cluster
+	// can switch it on. The built-in class for hosts does that for an endpoint of the type Name.
+	// +optional
+	Encrypt *bool `json:"encrypt,omitempty"`
+
 	// closeInternalPorts admits only the cluster's nodes to etcd, the kubelets and the tunnel on Hosts, with or without a firewall there.
 	// The built-in class for hosts switches it on.
 	// +optional
@@ -167,7 +172,14 @@ type Network struct {
 }
 
 // LoadBalancer has the addresses for Services of type LoadBalancer.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.nodeAddresses) || !self.nodeAddresses || !has(self.addresses)",message="Services get either addresses or nodeAddresses: remove one"
 type LoadBalancer struct {
+	// nodeAddresses serves each Service on the addresses of the nodes themselves, so two Services cannot have the same port. It has no
+	// effect on a Cluster with addresses. The built-in class for hosts switches it on for an endpoint of the type Name.
+	// +optional
+	NodeAddresses *bool `json:"nodeAddresses,omitempty"`
+
 	// addresses are free IPv4 addresses of the hosts' network, each like 10.0.0.200-10.0.0.220, 10.0.0.192/28 or 10.0.0.200.
 	// +optional
 	// +listType=atomic

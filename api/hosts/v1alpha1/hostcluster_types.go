@@ -67,9 +67,10 @@ type HostClusterSpec struct {
 	// endpointType is VirtualIP if the control planes hold the address among themselves. It is then a free IPv4 address of their network.
 	// With LoadBalancer, the address belongs to a load balancer that you run.
 	// With Host, it is that of the Host of the only control plane, which can then never be replaced. It defaults to that of a free Host.
+	// With Name, it is a DNS name that needs no record, because each node leads it to a ready API server by itself.
 	// +optional
 	// +kubebuilder:default=VirtualIP
-	// +kubebuilder:validation:Enum=VirtualIP;LoadBalancer;Host
+	// +kubebuilder:validation:Enum=VirtualIP;LoadBalancer;Host;Name
 	EndpointType EndpointType `json:"endpointType,omitempty"`
 
 	// site is that of the cluster's Hosts. Clusters of different sites can have the same addresses.
@@ -99,6 +100,25 @@ type HostClusterStatus struct {
 	// throughSSH is true if a Host of the cluster has a jump host. Slipway then reaches the endpoint through the Hosts.
 	// +optional
 	ThroughSSH bool `json:"throughSSH,omitempty"`
+
+	// apiServers are the control planes behind an endpoint of the type Name.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	APIServers []APIServer `json:"apiServers,omitempty"`
+}
+
+// APIServer is a control plane, as clients outside its cluster reach it.
+type APIServer struct {
+	// host is the name of the Host.
+	// +required
+	// +kubebuilder:validation:MaxLength=253
+	Host string `json:"host"`
+
+	// address is the IPv4 address for a DNS record of the endpoint.
+	// +required
+	// +kubebuilder:validation:MaxLength=15
+	Address string `json:"address"`
 }
 
 // InitializationStatus reports the steps that other controllers wait for.

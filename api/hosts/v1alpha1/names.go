@@ -60,6 +60,7 @@ const (
 	EndpointVirtualIP    EndpointType = "VirtualIP"
 	EndpointLoadBalancer EndpointType = "LoadBalancer"
 	EndpointHost         EndpointType = "Host"
+	EndpointName         EndpointType = "Name"
 )
 
 // Severity decides whether a finding keeps a Host from being used.
