@@ -14,19 +14,21 @@ import (
 
 // The paths of the settings in ClusterSettings.
 const (
-	Addons       = "addons"
-	Provider     = "network.provider"
-	Policies     = "network.policies"
-	ClosePorts   = "network.closeInternalPorts"
-	Addresses    = "loadBalancer.addresses"
-	Subnet       = "loadBalancer.subnet"
-	Registries   = "registries.secretName"
-	SafeDefaults = "safeDefaults"
-	Workerless   = "runPodsWithoutWorkers"
-	Moves        = "volumes.moveWithRollouts"
-	Outage       = "volumes.allowOutage"
-	Strategy     = "updateStrategy"
-	Behavior     = "behavior"
+	Addons        = "addons"
+	Provider      = "network.provider"
+	Policies      = "network.policies"
+	ClosePorts    = "network.closeInternalPorts"
+	Encrypt       = "network.encrypt"
+	Addresses     = "loadBalancer.addresses"
+	NodeAddresses = "loadBalancer.nodeAddresses"
+	Subnet        = "loadBalancer.subnet"
+	Registries    = "registries.secretName"
+	SafeDefaults  = "safeDefaults"
+	Workerless    = "runPodsWithoutWorkers"
+	Moves         = "volumes.moveWithRollouts"
+	Outage        = "volumes.allowOutage"
+	Strategy      = "updateStrategy"
+	Behavior      = "behavior"
 )
 
 // Values of Provider, Behavior and Addons.
@@ -77,7 +79,8 @@ type Settings struct {
 	Addons                        Setting[Names]
 	NetworkProvider               Setting[string]
 	OwnNetwork, NetworkPolicies   Setting[bool]
-	CloseInternalPorts            Setting[bool]
+	CloseInternalPorts, Encrypt   Setting[bool]
+	NodeAddresses                 Setting[bool]
 	Addresses, Subnet             Setting[string]
 	RegistriesSecret              Setting[string]
 	RunPodsWithoutWorkers         Setting[bool]
@@ -101,6 +104,8 @@ func Of(object metav1.Object) Settings {
 		OwnNetwork:            r.equals(Provider, OwnNetwork, "slipway.dev/own-network"),
 		NetworkPolicies:       r.equals(Policies, "true", "slipway.dev/network-policies"),
 		CloseInternalPorts:    r.equals(ClosePorts, "true", ""),
+		Encrypt:               r.equals(Encrypt, "true", ""),
+		NodeAddresses:         r.equals(NodeAddresses, "true", ""),
 		Addresses:             r.text(Addresses, "slipway.dev/load-balancer-addresses"),
 		Subnet:                r.text(Subnet, "slipway.dev/load-balancer-subnet"),
 		RegistriesSecret:      r.text(Registries, "slipway.dev/registries"),

@@ -18,7 +18,7 @@ func (s Settings) Texts() map[string]Setting[string] {
 	}
 	for field, on := range map[string]Setting[bool]{
 		Policies: s.NetworkPolicies, ClosePorts: s.CloseInternalPorts, SafeDefaults: s.SafeDefaults, Workerless: s.RunPodsWithoutWorkers,
-		Moves: s.MoveWithRollouts, Outage: s.AllowOutage,
+		Moves: s.MoveWithRollouts, Outage: s.AllowOutage, Encrypt: s.Encrypt, NodeAddresses: s.NodeAddresses,
 	} {
 		all[field] = with(on, strconv.FormatBool(on.Value))
 	}
@@ -42,7 +42,7 @@ func Default(field string) string {
 		return "Replace"
 	case Behavior:
 		return "Slipway"
-	case Policies, ClosePorts, SafeDefaults, Workerless:
+	case Policies, ClosePorts, Encrypt, NodeAddresses, SafeDefaults, Workerless:
 		return "false"
 	}
 	return "" // a VolumePolicy decides on volumes

@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
+	"strconv"
 
 	"k8s.io/apimachinery/pkg/util/json"
 
@@ -36,6 +38,13 @@ func listeningPort(values map[string]any) (port int32, listens bool) {
 		return 0, false // the schema reports it
 	}
 	return cmp.Or(int32(number), fixed.DefaultPort), values["endpointType"] != string(hostsv1.EndpointLoadBalancer)
+}
+
+// HasNamedEndpoint reports whether a Cluster of the current class for hosts asks for an endpoint of the type Name.
+func HasNamedEndpoint(cluster *clusterv1.Cluster) bool {
+	return ClassOf(cluster) == Hosts && slices.ContainsFunc(cluster.Spec.Topology.Variables, func(variable clusterv1.ClusterVariable) bool {
+		return variable.Name == "endpointType" && string(variable.Value.Raw) == strconv.Quote(string(hostsv1.EndpointName))
+	})
 }
 
 // machineLabel matches the labels that a kubelet may not set, and that a Machine passes on to its Node.

@@ -67,6 +67,7 @@ func Of(object *configv1.ClusterSettings) Values {
 		}
 	}
 	for field, on := range map[string]*bool{
+		effective.Encrypt: spec.Network.Encrypt, effective.NodeAddresses: spec.LoadBalancer.NodeAddresses,
 		effective.ClosePorts: spec.Network.CloseInternalPorts, effective.Policies: spec.Network.Policies,
 		effective.SafeDefaults: spec.SafeDefaults, effective.Workerless: spec.RunPodsWithoutWorkers,
 		effective.Moves: spec.Volumes.MoveWithRollouts, effective.Outage: spec.Volumes.AllowOutage,

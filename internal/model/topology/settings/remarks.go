@@ -202,7 +202,7 @@ func (r *remarks) obstacle(field, text string) (State, string) {
 		return WithoutEffect, "the cluster does not run on Hosts"
 	case needsFeature && features.OfOtherProvider(InfrastructureKind(r.cluster, r.owners)):
 		return WithoutEffect, feature.Check(infrastructure).Error()
-	case field == effective.Policies && r.final[effective.Provider].Value == effective.OwnNetwork:
+	case (field == effective.Policies || field == effective.Encrypt) && r.final[effective.Provider].Value == effective.OwnNetwork:
 		return WithoutEffect, "the cluster has its own Pod network"
 	case field == effective.Addons && selected.Has(addons.LoadBalancer) && onHosts && r.final[effective.Addresses].Value == "":
 		return Incomplete, "the load balancer has no addresses; set " + effective.Addresses + ", or leave it out"
@@ -217,9 +217,9 @@ func featureOf(field, text string) (_ features.Feature, needed bool) {
 	switch field {
 	case effective.Provider:
 		return features.Network, text == effective.DefaultNetwork
-	case effective.Policies:
+	case effective.Policies, effective.Encrypt:
 		return features.Network, true
-	case effective.Addons, effective.Addresses, effective.Subnet:
+	case effective.Addons, effective.Addresses, effective.Subnet, effective.NodeAddresses:
 		return features.Addons, true
 	case effective.Registries:
 		return features.Registries, true

@@ -37,8 +37,10 @@ func Resolve(all []configv1.ClusterSettings, cluster *clusterv1.Cluster) (Values
 	values := chosen.values
 	staying, outranking := kept(all, cluster, chosen)
 	merged := classDefaults(cluster).With(staying).With(values).With(outranking).With(markers(own, cluster))
-	if policies := merged[effective.Policies]; merged[effective.Provider].Text == effective.OwnNetwork && isOfClass(policies) {
-		merged[effective.Policies] = Value{"false", policies.Source}
+	for _, field := range []string{effective.Policies, effective.Encrypt} {
+		if merged[effective.Provider].Text == effective.OwnNetwork && isOfClass(merged[field]) {
+			merged[field] = Value{"false", merged[field].Source}
+		}
 	}
 	return merged, cmp.Or(chosen.firstConflict(), checkNetwork(values[effective.Provider], cluster), checkAddresses(values[effective.Addresses], cluster))
 }
@@ -58,6 +60,9 @@ func classDefaults(cluster *clusterv1.Cluster) Values {
 	}
 	if builtin.Latest(name) == builtin.Hosts {
 		values[effective.Addons], values[effective.ClosePorts] = of("storage,metrics"), of("true")
+	}
+	if builtin.HasNamedEndpoint(cluster) {
+		values[effective.Addons], values[effective.NodeAddresses], values[effective.Encrypt] = of("storage,load-balancer,metrics"), of("true"), of("true")
 	}
 	network, labelled := cluster.Labels[hosts.NetworkLabel]
 	own := effective.Of(cluster).OwnNetwork
