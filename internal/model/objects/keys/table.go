@@ -131,6 +131,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/program", On: "Pod", Role: Record, Type: text},
 	{Name: "slipway.dev/cordoned-for-update", On: "Node", Role: Record, Type: text},
 	{Name: "slipway.dev/scale-down-held", On: "Node", Role: Record, Type: text},
+	{Name: "slipway.dev/wireguard", On: "Node", Role: Record, Type: text},
 	{Name: "slipway.dev/addon-revision", On: "object of an add-on", Role: Record, Type: text},
 	{Name: "slipway.dev/spread-attempts", On: "object of an add-on", Role: Record, Type: text},
 }
