@@ -60,6 +60,7 @@ func CheckFree(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv1
 	others = AtSite(others, host.Spec.Site)
 	f.checkIdentity(host, facts.System, others)
 	f.checkNetwork(host, facts, others)
+	f.checkPrivateNetwork(host, facts.System, others)
 	f.checkOperation(facts)
 	if facts.SELinux {
 		f.warn(hostsv1.CheckSELinux, "SELinux is enforcing, and Pods will run without its separation", "use the host only for workloads that do not need it")

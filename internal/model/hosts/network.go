@@ -55,6 +55,39 @@ func addressNear(system hostsv1.HostSystem, other netip.Addr) netip.Prefix {
 	return netip.Prefix{}
 }
 
+// privateToward returns the private address by which a host with a public one reaches another private address; invalid if it has none.
+// Some providers give it as a /32, with a route through their gateway to the rest of its network.
+func privateToward(system hostsv1.HostSystem, other netip.Addr) netip.Prefix {
+	if !other.IsPrivate() || NodeAddress(system).Addr().IsPrivate() {
+		return netip.Prefix{}
+	}
+	for _, own := range prefixes(system.OtherAddresses) {
+		joins := func(route netip.Prefix) bool { return route.Contains(own.Addr()) && route.Contains(other) }
+		if own.Addr().IsPrivate() && (joins(own) || own.IsSingleIP() && slices.ContainsFunc(prefixes(system.Routes), joins)) {
+			return own
+		}
+	}
+	return netip.Prefix{}
+}
+
+// checkPrivateNetwork warns of a public address where the Hosts seem to share a private network. Only the user knows whether they do.
+func (f *findings) checkPrivateNetwork(host *hostsv1.Host, system hostsv1.HostSystem, others []hostsv1.Host) {
+	if host.Spec.NodeAddress != "" {
+		return
+	}
+	for _, other := range others {
+		for _, peer := range addresses(other.Status.System) {
+			// Bridges of virtual machines have the same address on all hosts.
+			if own := privateToward(system, peer.Addr()).Addr(); own.IsValid() && own != peer.Addr() && other.Name != host.Name {
+				f.warn(hostsv1.CheckNetwork,
+					fmt.Sprintf("a node gets the public address %s, unless its cluster's endpoint or nodes are in the private network of %s", NodeAddress(system).Addr(), own),
+					fmt.Sprintf("run slipway host add again with --node-address %s, or with the public address to keep that", own))
+				return
+			}
+		}
+	}
+}
+
 // address returns the address that the node on a Host has, or that the machine would choose.
 func (n Need) address(host *hostsv1.Host) netip.Prefix {
 	near := cmp.Or(n.network, n.endpoint)
@@ -64,7 +97,7 @@ func (n Need) address(host *hostsv1.Host) netip.Prefix {
 	if host.Spec.NodeAddress != "" {
 		return NodeAddress(host.Status.System)
 	}
-	return cmp.Or(addressNear(host.Status.System, near), NodeAddress(host.Status.System))
+	return cmp.Or(addressNear(host.Status.System, near), privateToward(host.Status.System, near), NodeAddress(host.Status.System))
 }
 
 // Claim returns the claim of a machine for a Host.

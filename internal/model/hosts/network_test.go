@@ -3,6 +3,7 @@
 package hosts
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -97,6 +98,58 @@ func TestSubnetsWithATunnel(t *testing.T) {
 					t.Errorf("before %d control planes, a worker takes %s", controlPlanes, got.Name)
 				}
 			}
+		}
+	}
+}
+
+// routed returns a server whose addresses are each a /32, and which reaches its private network through a gateway.
+func routed(name, last string) hostsv1.Host {
+	host := available(name, "")
+	system := &host.Status.System
+	system.NodeAddress, system.OtherAddresses = "203.0.113."+last+"/32", []string{"10.0.0." + last + "/32"}
+	system.Routes = []string{"10.0.0.0/16", "10.0.0.1/32", "172.31.1.1/32"}
+	return host
+}
+
+func TestRoutedPrivateAddress(t *testing.T) {
+	all, need := []hostsv1.Host{routed("a", "5"), routed("b", "6")}, workerNeed("calico", hostsv1.EndpointLoadBalancer)
+	expect := func(when, want string) {
+		t.Helper()
+		if got := need.Among(all).Claim(&all[1], "", "").NodeAddress; got != want {
+			t.Errorf("%s, the node gets %s, want %s", when, got, want)
+		}
+	}
+	expect("with a private endpoint", "10.0.0.6")
+	all[0].Spec.Claim = &hostsv1.HostClaim{Cluster: "demo", Phase: hostsv1.ClaimActive, NodeAddress: "203.0.113.5"}
+	expect("beside a node with a public address", "203.0.113.6")
+	if got := need.address(&all[0]).String(); got != "203.0.113.5/32" {
+		t.Errorf("the existing node has %s", got)
+	}
+	all[0].Spec.Claim.NodeAddress = "10.0.0.5"
+	expect("beside a node with a private address", "10.0.0.6")
+	all[1].Status.System.Routes = []string{"10.0.0.5/32"}
+	expect("without a common network", "203.0.113.6")
+}
+
+func TestAdviceForAPrivateNetwork(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(host, other *hostsv1.Host)
+		warns  bool
+	}{
+		"routed": {func(_, _ *hostsv1.Host) {}, true},
+		"attached": {func(h, _ *hostsv1.Host) {
+			h.Status.System.OtherAddresses, h.Status.System.Routes = []string{"10.0.0.5/24"}, nil
+		}, true},
+		"chosen":  {func(h, _ *hostsv1.Host) { h.Spec.NodeAddress = "203.0.113.5" }, false},
+		"private": {func(h, _ *hostsv1.Host) { h.Status.System.NodeAddress = "192.168.1.5/24" }, false},
+		"alone":   {func(_, o *hostsv1.Host) { o.Status.System.OtherAddresses = nil }, false},
+		"bridges": {func(h, o *hostsv1.Host) { o.Status.System.OtherAddresses = h.Status.System.OtherAddresses }, false},
+	} {
+		host, other := routed("a", "5"), routed("b", "6")
+		c.change(&host, &other)
+		found := CheckFree(&host, Facts{System: host.Status.System}, []hostsv1.Host{host, other})
+		if slices.ContainsFunc(found, func(f hostsv1.Finding) bool { return strings.Contains(f.Remedy, "--node-address 10.0.0.5") }) != c.warns {
+			t.Errorf("%s: %+v", name, found)
 		}
 	}
 }
