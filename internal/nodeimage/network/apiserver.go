@@ -15,6 +15,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -97,7 +98,7 @@ func kubeconfigServer(path string) (*url.URL, error) {
 	return nil, fmt.Errorf("parse %s: current context %q has no cluster", path, config.CurrentContext)
 }
 
-// apiClient returns a REST client for two groups only, because the complete clientset would double
+// apiClient returns a REST client for three groups only, because the complete clientset would double
 // the size of the binary. credentials is a directory with the files ca.crt and token.
 func apiClient(servers []*url.URL, credentials string, log *slog.Logger) (*rest.RESTClient, error) {
 	token, ca := filepath.Join(credentials, "token"), filepath.Join(credentials, "ca.crt")
@@ -107,7 +108,7 @@ func apiClient(servers []*url.URL, credentials string, log *slog.Logger) (*rest.
 		}
 	}
 	scheme := runtime.NewScheme()
-	if err := errors.Join(corev1.AddToScheme(scheme), networkingv1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(corev1.AddToScheme(scheme), networkingv1.AddToScheme(scheme), discoveryv1.AddToScheme(scheme)); err != nil {
 		return nil, fmt.Errorf("register API types: %w", err)
 	}
 	metav1.AddToGroupVersion(scheme, corev1.SchemeGroupVersion)

@@ -103,6 +103,9 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 	if len(args) > 0 && args[0] == "kubelet-certificate" {
 		return runKubeletCertificate(ctx, args[1:], getenv, out)
 	}
+	if len(args) > 0 && args[0] == "load-balancer" {
+		return runLoadBalancer(ctx, args[1:], getenv, out)
+	}
 	o, err := parseOptions(args, getenv, out)
 	if err != nil {
 		return err
