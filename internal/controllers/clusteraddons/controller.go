@@ -5,10 +5,12 @@ package clusteraddons
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons"
 )
@@ -21,6 +23,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 			engine.Watches(&clusterv1.Cluster{}, func(_ context.Context, _ engine.Reader, cluster client.Object) []engine.Key {
 				return keysOf(cluster)
 			}).WhenChanged(watchedFields),
+			engine.Watches(&hostsv1.Host{}, clusterOfHost).WhenChanged(func(host client.Object) string { return fmt.Sprint(host.GetGeneration()) }).Optional(),
 			engine.WatchesWorkloads(func(ctx context.Context, reader engine.Reader, event engine.WorkloadEvent) []engine.Key {
 				cluster := &clusterv1.Cluster{}
 				if reader.Get(ctx, event.Cluster, cluster, client.UnsafeDisableDeepCopy) != nil {
@@ -29,7 +32,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 				return keysOf(cluster)
 			}),
 		},
-		Outputs: []engine.Output{engine.Writes(clusterKind, "patch"), engine.WritesWorkloadAny("create", "patch", "delete")},
+		Outputs: []engine.Output{engine.Writes(clusterKind, "patch"), engine.WritesWorkloadAny("create", "patch", "patch status", "delete")},
 		Observe: observe,
 		Object: func(s Snapshot) client.Object {
 			if s.Cluster == nil {
@@ -46,6 +49,13 @@ func keysOf(cluster client.Object) []engine.Key {
 		return nil
 	}
 	return []engine.Key{client.ObjectKeyFromObject(cluster)}
+}
+
+func clusterOfHost(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
+	return slices.DeleteFunc(engine.ClusterOfHost(ctx, reader, host), func(key engine.Key) bool {
+		cluster := &clusterv1.Cluster{}
+		return reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil || !servesNodeAddresses(cluster)
+	})
 }
 
 func watchedFields(object client.Object) string {

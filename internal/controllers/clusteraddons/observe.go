@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -31,6 +32,8 @@ type Snapshot struct {
 	ConnectionError, ReadError string
 	// Nodes are sorted by name.
 	Nodes []corev1.Node
+	// Hosts serve the Cluster. They are read only for a load balancer on the nodes' addresses.
+	Hosts []hostsv1.Host
 	// Addons has the add-ons that are due.
 	Addons      map[string]Found
 	LastFailure *plan.Failure
@@ -56,7 +59,8 @@ type Found struct {
 	// Stopped are the Deployments that are scaled to zero.
 	Stopped []plan.Ref
 	// OwnedKey is the Secret of MetalLB's speakers while it has an owner.
-	OwnedKey *plan.Ref
+	OwnedKey      *plan.Ref
+	NodeBalancing NodeBalancing
 }
 
 // surveyor is implemented by connections to real clusters.
@@ -84,6 +88,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err != nil {
 		s.ConnectionError = err.Error()
 		return s, nil
+	}
+	if s.Hosts, err = readHosts(ctx, reader, cluster); err != nil {
+		return s, err
 	}
 	v := survey{Reader: workload, cluster: cluster, labelled: map[schema.GroupVersionKind][]metav1.PartialObjectMetadata{}}
 	for _, name := range due(s) {
@@ -152,7 +159,7 @@ func (v survey) find(ctx context.Context, name string) (found Found, err error) 
 	err = map[string]func(context.Context, *Found) error{
 		addons.Policies: v.inspectNetwork, addons.Storage: v.inspectStorage, addons.LoadBalancer: v.inspectBalancer, addons.Metrics: v.inspectMetrics,
 	}[name](ctx, &found)
-	if err == nil && addons.Selected(v.cluster, name) && !found.runs() {
+	if err == nil && addons.Selected(v.cluster, name) && !found.runs() && name != addons.LoadBalancer {
 		err = v.inspectImages(ctx, images[name], &found)
 	}
 	if err == nil {

@@ -3,6 +3,7 @@
 package clusteraddons
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -52,6 +53,13 @@ func (v survey) inspectStorage(ctx context.Context, found *Found) error {
 
 // inspectBalancer looks only at objects that a user with rights in one namespace cannot write.
 func (v survey) inspectBalancer(ctx context.Context, found *Found) error {
+	services, err := v.list(ctx, corev1.SchemeGroupVersion.WithKind("Service"))
+	if err == nil {
+		err = cmp.Or(v.inspectNodeBalancing(ctx, services, &found.NodeBalancing), v.inspectBalancerImages(ctx, found))
+	}
+	if err != nil {
+		return err
+	}
 	webhooks, err := v.list(ctx, addons.WebhookKind, client.MatchingFields{"metadata.name": addons.MetalLBWebhook})
 	if err != nil {
 		return err
@@ -67,14 +75,13 @@ func (v survey) inspectBalancer(ctx context.Context, found *Found) error {
 			return nil
 		}
 	}
-	services, err := v.list(ctx, corev1.SchemeGroupVersion.WithKind("Service"))
 	for _, service := range services {
 		if manager := addons.OtherBalancer(&service); manager != "" {
 			found.Rival = fmt.Sprintf("%s gives Service %s/%s its address", addons.Excerpt(manager), service.Namespace, service.Name)
 			break
 		}
 	}
-	return err
+	return nil
 }
 
 // inspectMetrics lets the APIService decide. If another Deployment were enough, ours would be deleted while the user's tool patches it.

@@ -114,6 +114,11 @@ func waitIn(state addons.State, detail string, recheck time.Duration) step {
 func planAddon(s Snapshot, name string) step {
 	found, isDue := s.Addons[name]
 	a := addon{Found: found, name: name, cluster: types.NamespacedName{Namespace: s.Cluster.Namespace, Name: s.Cluster.Name}, version: oldestVersion(s.Nodes)}
+	if name == addons.LoadBalancer && nodeAddressesEnd(s, found) {
+		if actions := a.leaveNodeAddresses(losses.OfAddon(s.Cluster, name)); len(actions) > 0 {
+			return step{actions: actions}
+		}
+	}
 	switch selected := addons.Selected(s.Cluster, name); {
 	case !selected && !losses.Allowed(losses.OfAddon(s.Cluster, name)):
 		return step{}
@@ -141,8 +146,20 @@ func planAddon(s Snapshot, name string) step {
 		return waitIn(addons.Lacking, found.MissingImage, waitRecheck)
 	case name != addons.LoadBalancer:
 		return a.install(parsed()[name])
-	case addons.Addresses(s.Cluster) == "":
-		return waitIn(addons.Lacking, "it has no addresses, which --load-balancer-addresses names", 0)
+	case addons.OnNodeAddresses(s.Cluster):
+		return a.serveNodeAddresses(s)
+	}
+	if problem := poolProblem(s); problem.entry.State != "" {
+		return problem
+	}
+	ranges, _ := addons.ParseRanges(addons.Addresses(s.Cluster)) // poolProblem has checked them
+	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
+}
+
+// poolProblem returns the wait for addresses that MetalLB can use; zero if the Cluster has them.
+func poolProblem(s Snapshot) step {
+	if addons.Addresses(s.Cluster) == "" {
+		return waitIn(addons.Lacking, "it has no addresses, which --load-balancer-addresses names, or the setting "+effective.NodeAddresses, 0)
 	}
 	ranges, err := addons.ParseRanges(addons.Addresses(s.Cluster))
 	if err != nil {
@@ -152,7 +169,7 @@ func planAddon(s Snapshot, name string) step {
 	if node := nodeWithin(s.Nodes, ranges); node != "" && !effective.Of(s.Cluster).Addresses.Annotated {
 		return waitIn(addons.Lacking, "loadBalancer.addresses has the address of Node "+node+"; leave it out", waitRecheck)
 	}
-	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
+	return step{}
 }
 
 // runsOnOtherProvider is false for Hosts in the cluster of another provider.

@@ -73,7 +73,7 @@ func kindsOf(name string) (kinds []schema.GroupVersionKind) {
 	objects := parsed()[name]
 	if name == addons.LoadBalancer {
 		// Removal is in reverse order. Without its pool, a running controller would erase the addresses that another one gives.
-		objects = slices.Concat(pool(nil, nil), objects)
+		objects = slices.Concat(pool(nil, nil), objects, nodeObjects())
 	}
 	for _, object := range objects {
 		if kind := object.GroupVersionKind(); !slices.Contains(kinds, kind) {

@@ -71,7 +71,7 @@ func TestOnlyPoliciesPrecedeTheNodes(t *testing.T) {
 	s.Now = s.Now.Add(2 * maxQueueTime)
 	carryOut(s)
 	for _, w := range addons.Workloads {
-		if w.Of != "" && !slices.ContainsFunc(s.Addons[w.Of].Objects, func(o metav1.PartialObjectMetadata) bool {
+		if w.Of != "" && addons.ReportOf(s.Cluster).Runs(w, w.Of) && !slices.ContainsFunc(s.Addons[w.Of].Objects, func(o metav1.PartialObjectMetadata) bool {
 			return o.Namespace == w.Namespace && o.Name == w.Name && runsPods(o.Kind) && w.DaemonSet == (o.Kind == "DaemonSet")
 		}) {
 			t.Errorf("AddonsReady would wait for %v forever", w)

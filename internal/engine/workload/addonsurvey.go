@@ -63,6 +63,6 @@ func (s *addonSurvey) follow(ctx context.Context, signal func()) {
 	follow(addons.APIServiceKind, all, client.MatchingFields{"metadata.name": addons.MetricsAPI})
 	follow(addons.WebhookKind, all, client.MatchingFields{"metadata.name": addons.MetalLBWebhook})
 	follow(corev1.SchemeGroupVersion.WithKind("Service"), func(service metav1.Object) bool {
-		return service.GetName() == addons.UsersMetricsService || addons.OtherBalancer(service) != ""
+		return service.GetName() == addons.UsersMetricsService || addons.OtherBalancer(service) != "" || addons.HasNodeStatus(service)
 	})
 }

@@ -24,7 +24,11 @@ const (
 )
 
 // Addresses returns the addresses for a cluster's Services. The user's take precedence. With a misspelled key, the last ones stay.
+// It is empty if they use the addresses of the nodes.
 func Addresses(cluster metav1.Object) string {
+	if OnNodeAddresses(cluster) {
+		return ""
+	}
 	addresses := effective.Of(cluster).Addresses
 	if addresses.Err != nil && !addresses.Annotated {
 		_, last, _ := strings.Cut(storedReport(cluster).Request, " ")

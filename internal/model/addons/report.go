@@ -37,6 +37,8 @@ const (
 type Entry struct {
 	State  State  `json:"state"`
 	Detail string `json:"detail,omitempty"`
+	// Warning names the Services that an installed load balancer refuses.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Report is the value of ReportAnnotation.
@@ -48,7 +50,11 @@ type Report struct {
 
 // RequestOf returns the Request of a current report.
 func RequestOf(cluster metav1.Object) string {
-	return strings.TrimSpace(strings.Join(Selection(cluster), ",") + " " + Addresses(cluster))
+	selection := strings.Join(Selection(cluster), ",")
+	if OnNodeAddresses(cluster) {
+		return selection + " " + NodeAspect
+	}
+	return strings.TrimSpace(selection + " " + Addresses(cluster))
 }
 
 // Managed reports whether Slipway has add-ons to install or to remove.
@@ -118,7 +124,7 @@ func (r Report) pending(v View) (list []Addon) {
 	for _, name := range r.In(Queued, Changing, Installed) {
 		entry := r.Addons[name]
 		unseen := slices.ContainsFunc(Workloads, func(w Workload) bool {
-			return w.Of == name && !slices.ContainsFunc(v.Addons, func(a Addon) bool { return a.Name == w.Name && a.Labelled })
+			return r.Runs(w, name) && !slices.ContainsFunc(v.Addons, func(a Addon) bool { return a.Name == w.Name && a.Labelled })
 		})
 		if entry.State != Installed || unseen {
 			list = append(list, Addon{Name: name, Outdated: true, Trouble: Trouble{Cause: entry.Detail}})

@@ -19,13 +19,13 @@ func TestConditionCoversTheSelection(t *testing.T) {
 		seen         Addon
 		reason, text string
 	}{
-		{Storage, Entry{Installed, ""}, running, "Ready", "with storage"},
-		{Metrics, Entry{Installed, ""}, running, StartingReason, "storage"},
-		{Storage, Entry{Installed, ""}, Addon{}, StartingReason, "storage"},
-		{Storage, Entry{Installed, ""}, failing, FailingReason, "Pod slipway-storage/slipway-local-path-a"},
-		{Storage, Entry{Changing, "denied"}, running, FailingReason, "denied"},
-		{Storage, Entry{Lacking, "no image"}, Addon{}, LackingReason, "no image"},
-		{Storage, Entry{Aside, "theirs"}, Addon{}, "Ready", "steps aside: theirs"},
+		{Storage, Entry{State: Installed}, running, "Ready", "with storage"},
+		{Metrics, Entry{State: Installed}, running, StartingReason, "storage"},
+		{Storage, Entry{State: Installed}, Addon{}, StartingReason, "storage"},
+		{Storage, Entry{State: Installed}, failing, FailingReason, "Pod slipway-storage/slipway-local-path-a"},
+		{Storage, Entry{State: Changing, Detail: "denied"}, running, FailingReason, "denied"},
+		{Storage, Entry{State: Lacking, Detail: "no image"}, Addon{}, LackingReason, "no image"},
+		{Storage, Entry{State: Aside, Detail: "theirs"}, Addon{}, "Ready", "steps aside: theirs"},
 	} {
 		stored := Report{c.request, map[string]Entry{Storage: c.entry}}.Encode()
 		report := ReportOf(&metav1.ObjectMeta{Annotations: map[string]string{SelectionAnnotation: Storage, ReportAnnotation: stored}})

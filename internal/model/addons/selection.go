@@ -46,12 +46,6 @@ func FeatureOf(names ...string) features.Feature {
 	return features.Addons
 }
 
-// OnNodeAddresses reports whether the add-on load-balancer serves the addresses of the nodes, and has none of its own.
-func OnNodeAddresses(cluster metav1.Object) bool {
-	settings := effective.Of(cluster)
-	return settings.NodeAddresses.Value && settings.Addresses.Value == "" && settings.Addresses.Err == nil
-}
-
 // Selection returns the add-ons that a Cluster asks for, in the order of All.
 func Selection(cluster metav1.Object) (names []string) {
 	settings := effective.Of(cluster)

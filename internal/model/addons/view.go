@@ -45,6 +45,7 @@ var Workloads = []Workload{
 	{Storage, "slipway-storage", "slipway-local-path", false},
 	{LoadBalancer, "slipway-load-balancer", "slipway-metallb-controller", false},
 	{LoadBalancer, "slipway-load-balancer", "slipway-metallb-speaker", true},
+	{LoadBalancer, "slipway-load-balancer", NodeBalancer, false},
 	{Metrics, "kube-system", MetricsServer, false},
 }
 

@@ -53,16 +53,16 @@ func ManagersOf(object metav1.Object, field string) (managers []string) {
 	return managers
 }
 
-// OtherBalancer returns the controller other than MetalLB that has given a Service its address; empty if there is none. MetalLB writes an
+// OtherBalancer returns the controller other than MetalLB and NodeBalancer that has given a Service its address, if any. MetalLB writes an
 // annotation together with the address, and ignores Services with a class.
 func OtherBalancer(service metav1.Object) string {
 	if len(ManagersOf(service, "loadBalancerClass")) > 0 {
 		return ""
 	}
 	// A manifest that was exported from another cluster brings the annotation along, so ours is also known by its name.
-	metalLB := append(ManagersOf(service, "metallb.io/ip-allocated-from-pool"), "metallb-controller")
+	ours := append(ManagersOf(service, "metallb.io/ip-allocated-from-pool"), "metallb-controller", plan.FieldManager(Installer, NodeAspect))
 	for _, manager := range ManagersOf(service, "ingress") {
-		if !slices.Contains(metalLB, manager) && !strings.HasPrefix(manager, "kubectl") {
+		if !slices.Contains(ours, manager) && !strings.HasPrefix(manager, "kubectl") {
 			return manager
 		}
 	}

@@ -20,9 +20,13 @@ func OfSettings(before, after metav1.Object, services func() ([]corev1.Service, 
 			list = append(list, loss)
 		}
 	}
+	if addons.OnNodeAddresses(before) {
+		return append(list, ofNodeAddresses(before, after, services)...)
+	}
 	had, _ := addons.ParseRanges(addons.Addresses(before))
 	left, invalid := addons.ParseRanges(addons.Addresses(after))
-	if slices.ContainsFunc(list, func(loss plan.Loss) bool { return loss.Name == addons.LoadBalancer }) {
+	if slices.ContainsFunc(list, func(loss plan.Loss) bool { return loss.Name == addons.LoadBalancer }) ||
+		addons.Selected(before, addons.LoadBalancer) && addons.OnNodeAddresses(after) {
 		left = nil
 	} else if invalid != nil || !addons.Selected(before, addons.LoadBalancer) { // without valid addresses, the controller keeps the pool
 		return list
@@ -40,6 +44,24 @@ func OfSettings(before, after metav1.Object, services func() ([]corev1.Service, 
 			if used, err := addons.ParseRanges(ingress.IP); err == nil && covers(had, used[0]) && !covers(left, used[0]) {
 				add(fmt.Sprintf("the address %s of Service %s/%s", ingress.IP, service.Namespace, service.Name))
 			}
+		}
+	}
+	return list
+}
+
+// ofNodeAddresses returns one loss for each Service that has the addresses of the nodes, if these end.
+func ofNodeAddresses(before, after metav1.Object, services func() ([]corev1.Service, error)) (list []plan.Loss) {
+	if !addons.Selected(before, addons.LoadBalancer) || addons.Selected(after, addons.LoadBalancer) && addons.OnNodeAddresses(after) {
+		return nil
+	}
+	add := func(name string) { list = append(list, plan.Loss{Kind: plan.LossOfAddress, Name: name, Object: after}) }
+	all, err := services()
+	if err != nil {
+		add("the addresses of its nodes for Services, which may be in use; its Services were not read")
+	}
+	for _, service := range all {
+		if len(service.Status.LoadBalancer.Ingress) > 0 && service.Spec.LoadBalancerClass == nil {
+			add(fmt.Sprintf("the addresses of its nodes for Service %s/%s", service.Namespace, service.Name))
 		}
 	}
 	return list

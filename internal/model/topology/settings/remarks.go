@@ -204,10 +204,13 @@ func (r *remarks) obstacle(field, text string) (State, string) {
 		return WithoutEffect, feature.Check(infrastructure).Error()
 	case (field == effective.Policies || field == effective.Encrypt) && r.final[effective.Provider].Value == effective.OwnNetwork:
 		return WithoutEffect, "the cluster has its own Pod network"
-	case field == effective.Addons && selected.Has(addons.LoadBalancer) && onHosts && r.final[effective.Addresses].Value == "":
-		return Incomplete, "the load balancer has no addresses; set " + effective.Addresses + ", or leave it out"
-	case (field == effective.Addresses || field == effective.Subnet) && !selected.Has(addons.LoadBalancer):
+	case field == effective.Addons && selected.Has(addons.LoadBalancer) && onHosts && r.final[effective.Addresses].Value == "" &&
+		r.final[effective.NodeAddresses].Value != "true":
+		return Incomplete, "the load balancer has no addresses; set " + effective.Addresses + " or " + effective.NodeAddresses + ", or leave it out"
+	case (field == effective.Addresses || field == effective.Subnet || field == effective.NodeAddresses) && !selected.Has(addons.LoadBalancer):
 		return WithoutEffect, "addons lacks " + addons.LoadBalancer
+	case field == effective.NodeAddresses && r.final[effective.Addresses].Value != "":
+		return WithoutEffect, "the Cluster has " + effective.Addresses
 	}
 	return "", ""
 }
