@@ -40,7 +40,8 @@ func (t *tool) addonsCommand() *cobra.Command {
 		Long: `Install add-ons and wait until they run: storage, load-balancer, metrics or network-policies. Missing images
 are built and loaded into the nodes. No machine is replaced.
 
-Without names you get storage, metrics and load-balancer; on hosts, the last one needs --load-balancer-addresses.
+Without names you get storage, metrics and load-balancer; on hosts, the last one needs --load-balancer-addresses,
+or loadBalancer.nodeAddresses in ClusterSettings.
 network-policies must be named, because policies that were ignored until now can cut traffic.`,
 		Example: "  slipway addons enable demo\n  slipway addons enable demo network-policies",
 	})

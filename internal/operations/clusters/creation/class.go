@@ -182,6 +182,7 @@ func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *
 	switch objects.Infrastructure.GroupVersionKind().GroupKind() {
 	case clustertree.HostClusterKind.GroupKind():
 		spec.Hosts = cmp.Or(spec.Hosts, &hostsv1.HostClusterSpec{}) // the class has the settings
+		spec.nodeAddresses = builtin.HasNamedEndpoint(cluster)
 	case clustertree.DockerClusterKind.GroupKind(), clustertree.DevClusterKind.GroupKind():
 		_, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory")
 	default:

@@ -22,7 +22,11 @@ import (
 )
 
 // Pods are the flags for the Pod network and the add-ons. Empty values select the defaults.
-type Pods struct{ Network, Addons, Addresses string }
+type Pods struct {
+	Network, Addons, Addresses string
+	// nodeAddresses is true if the class gives Services the addresses of the nodes.
+	nodeAddresses bool
+}
 
 func (p Pods) validate() error {
 	if p.Network != "" && p.Network != NetworkDefault && p.Network != equipment.None {
@@ -46,15 +50,15 @@ func (p Spec) CheckAddons() error {
 		return operations.UsageErrorf("--load-balancer-addresses is for hosts, and containers get addresses of their network; omit the flag")
 	case !balances && p.Addresses != "":
 		return operations.UsageErrorf("--load-balancer-addresses is for the add-on load-balancer; name it in --addons")
-	case balances && p.Hosts != nil && p.Addresses == "":
-		return equipment.ErrNoAddresses
+	case balances && p.Hosts != nil && p.Addresses == "" && !p.nodeAddresses:
+		return fmt.Errorf("%w, which then name the add-ons in place of --addons", equipment.ErrNoAddresses)
 	}
 	return nil
 }
 
 func (p Spec) selection() []string {
 	if p.Addons == "" && p.hasImages() {
-		return equipment.Defaults(p.Hosts == nil || p.Addresses != "")
+		return equipment.Defaults(p.Hosts == nil || p.Addresses != "" || p.nodeAddresses)
 	}
 	names, _ := equipment.ParseNames(p.Addons, addons.Optional) // "none" is the only other text that validate accepts
 	return names

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
@@ -48,8 +49,9 @@ func Defaults(hasAddresses bool) []string {
 }
 
 // ErrNoAddresses refuses a load balancer on hosts.
-var ErrNoAddresses = operations.UsageErrorf(
-	"the add-on load-balancer needs free addresses of the hosts' network; add them, such as --load-balancer-addresses 10.0.0.200-10.0.0.220")
+var ErrNoAddresses = operations.UsageErrorf("%s",
+	"the add-on load-balancer needs free addresses of the hosts' network; add them, such as --load-balancer-addresses 10.0.0.200-10.0.0.220, "+
+		"or use the nodes' own with "+effective.NodeAddresses+": true in ClusterSettings")
 
 // Change is a request of slipway addons.
 type Change struct {
@@ -69,7 +71,7 @@ func (c Change) Apply(tree clustertree.Tree) (*clusterv1.Cluster, error) {
 	if c.Addresses != "" {
 		set(addons.AddressesAnnotation, c.Addresses)
 	}
-	hasAddresses := !onHosts(cluster) || addons.Addresses(cluster) != ""
+	hasAddresses := !onHosts(cluster) || addons.Addresses(cluster) != "" || addons.OnNodeAddresses(cluster)
 	if len(names) == 0 {
 		names = Defaults(hasAddresses)
 	}
@@ -205,7 +207,9 @@ func Rows(cluster *clusterv1.Cluster) (rows []Row) {
 	for _, name := range addons.All {
 		entry := cmp.Or(report.Addons[name], addons.Entry{State: "Off"})
 		if name == addons.LoadBalancer && entry.State == addons.Installed {
-			entry.Detail = addons.Addresses(cluster)
+			if entry.Detail = addons.Addresses(cluster); addons.OnNodeAddresses(cluster) {
+				entry.Detail = strings.TrimSuffix("the addresses of the nodes; "+entry.Warning, "; ")
+			}
 		}
 		rows = append(rows, Row{name, entry})
 	}

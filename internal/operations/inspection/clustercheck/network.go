@@ -41,6 +41,10 @@ var (
 
 // fetch returns the problem of each address that has one.
 func (r *run) fetch(ctx context.Context, from *corev1.Pod, addresses ...string) (map[string]error, error) {
+	return r.fetchAt(ctx, from, port, addresses...)
+}
+
+func (r *run) fetchAt(ctx context.Context, from *corev1.Pod, port int, addresses ...string) (map[string]error, error) {
 	var targets []string
 	for _, address := range addresses {
 		targets = append(targets, net.JoinHostPort(address, strconv.Itoa(port)))

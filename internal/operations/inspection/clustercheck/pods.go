@@ -95,7 +95,7 @@ func (r *run) startPods(ctx context.Context) Result {
 		}
 		found[r.nodes[i%len(r.nodes)]] = err
 	}
-	return found.result(passed("a Pod runs on each Ready node"), "The node is full, or its runtime or Pod network fails. "+r.seeWhy())
+	return found.result(r.checkPodRange(), "The node is full, or its runtime or Pod network fails. "+r.seeWhy())
 }
 
 // runPod creates a Pod and waits for a phase. It returns the Pod's last state also with an error.

@@ -33,6 +33,20 @@ func AddonProblems(tree clustertree.Tree) (list []Problem) {
 	return ActionFirst(list)
 }
 
+// ServiceRefusedReason marks a Service that the load balancer on the nodes' addresses leaves without an address.
+const ServiceRefusedReason = "ServiceRefused"
+
+// refusedServices is no part of AddonsReady, because one tenant's Service must not hold back rollouts and waves.
+func refusedServices(object clustertree.Object) []Problem {
+	if object.Kind != clusterv1.ClusterKind || object.GetDeletionTimestamp() != nil {
+		return nil
+	}
+	if warning := addons.ReportOf(object).Addons[addons.LoadBalancer].Warning; warning != "" {
+		return []Problem{{Object: object, Condition: conditions.False("ServicesHaveAddresses", ServiceRefusedReason, warning), NeedsAction: true}}
+	}
+	return nil
+}
+
 // staysDown is false for an outage that Kubernetes ends by starting other Pods.
 func staysDown(ready metav1.Condition) bool {
 	_, absence := addons.SubjectOf(ready.Message)

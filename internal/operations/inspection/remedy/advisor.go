@@ -141,6 +141,9 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 		return a.forSettings(cause)
 	case cause.Condition.Type == configv1.ProgramsAvailableCondition:
 		return []Suggestion{advice("the machines continue when the programs exist; for a network without their sources, see docs/guides/air-gap.md")}
+	case cause.Condition.Reason == diagnosis.ServiceRefusedReason && a.Tree.Cluster != nil:
+		return a.adviseInWorkload("make the change that the message names; to see the Services with their ports:",
+			"get services --all-namespaces --field-selector spec.type=LoadBalancer")
 	case cause.Condition.Type == podadmission.Condition:
 		return a.forWebhook(cause)
 	case cause.Condition.Reason == storagev1.FolderMissingReason:
