@@ -18,7 +18,7 @@ const (
 	// notReadyGrace keeps the address of a Node that reboots, or only misses its heartbeats. Without it in the status, kube-proxy would
 	// refuse the clients that DNS still sends there. After it, programs that publish the status stop naming a dead server.
 	notReadyGrace = 5 * time.Minute
-	// publicAddressAnnotation on a Node replaces the address of its Host. Any text that is no address, such as "none", only removes that.
+	// publicAddressAnnotation on a Node has its public address for Services, in place of that of its Host. The value "none" gives it none.
 	publicAddressAnnotation = "slipway.dev/public-address"
 	controlPlaneLabel       = "node-role.kubernetes.io/control-plane"
 )

@@ -20,8 +20,9 @@ import (
 const (
 	// balancerManager is shared with Slipway's controller of add-ons, which removes all of its fields with one empty apply.
 	balancerManager = "slipway-addons-node-addresses"
+	// servedCondition on a Service says whether it has the addresses of the nodes, or why it has none.
 	servedCondition = "slipway.dev/Served"
-	// heldCondition lists the ports of a Service in its message. They stay its own while it has no address, and across restarts.
+	// heldCondition on a Service lists its ports on the nodes in its message. They stay its own while it has no address, and across restarts.
 	heldCondition = "slipway.dev/HoldsPorts"
 
 	reasonServed, reasonNoNode            = "Served", "NoNode"

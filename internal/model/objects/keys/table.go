@@ -29,6 +29,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/update-strategy", On: "KubeadmControlPlane, MachineDeployment", Role: Setting, Type: strategy, Field: "updateStrategy"},
 	{Name: "slipway.dev/default-health-check", On: "MachineHealthCheck", Role: Setting, Type: text},
 	{Name: "slipway.dev/share-with-namespaces", On: "Secret", Role: Setting, Type: list},
+	{Name: "slipway.dev/public-address", On: "Node", Role: Setting, Type: text},
 
 	{Name: "slipway.dev/retry", On: anyObject, Role: Request, Type: text, WasInPatches: true},
 	{Name: "etcd.slipway.dev/snapshot-request", On: "Cluster", Role: Request, Type: text, WasInPatches: true},
