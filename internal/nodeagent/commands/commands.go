@@ -24,7 +24,7 @@ import (
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
-	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | relay ADDRESS |\n" +
+	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | api COMMAND | relay ADDRESS |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -77,6 +77,8 @@ func runWithArgument(n *node.Node, command, argument string) error {
 		heal.ReinstallAddon(n, argument)
 	case "firewall":
 		firewall.Run(n, argument, os.Stdin)
+	case "api":
+		failover.RunAPI(n, argument, os.Stdin)
 	case "relay":
 		return relay(argument)
 	default:

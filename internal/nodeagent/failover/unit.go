@@ -2,6 +2,7 @@
 
 // Package failover is the service on control planes that keeps Services working without the management cluster. It gives the kubelet another
 // API server while its own fails, and takes the Pods of a dead node out of their Services (docs/adr/0092-no-single-server.md).
+// A second service, in the files api*.go, leads an endpoint that is a name to a ready API server on each node.
 package failover
 
 import (
@@ -35,14 +36,19 @@ RestartSec=2
 var Paths = []string{unitFile, unitLink, dropIn, peerConfig, serverFile}
 
 // Install starts the service with the present agent. It does not touch the kubelet.
-func Install(n *node.Node) {
-	n.Do(func() error { return n.Tree.Write(unitFile, unitText) })
-	n.Do(func() error { return n.Tree.Link(unitLink, "../"+protocol.FailoverUnit) })
-	for _, path := range []string{unitFile, filepath.Dir(unitFile), filepath.Dir(unitLink)} {
+func Install(n *node.Node) { installUnit(n, unitFile, unitLink, unitText) }
+
+func installUnit(n *node.Node, file, link, text string) {
+	name := filepath.Base(file)
+	if n.Tree.Text(file) != text {
+		n.Do(func() error { return n.Tree.Write(file, text) })
+	}
+	n.Do(func() error { return n.Tree.Link(link, "../"+name) })
+	for _, path := range []string{file, filepath.Dir(file), filepath.Dir(link)} {
 		n.Sync(path)
 	}
 	n.Systemctl("daemon-reload")
-	n.Systemctl("restart", protocol.FailoverUnit)
+	n.Systemctl("restart", name)
 }
 
 // Run does not return. The process may be killed at any time.

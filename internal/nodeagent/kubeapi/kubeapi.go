@@ -28,7 +28,7 @@ const (
 	AdminConfig   = "/etc/kubernetes/admin.conf"
 )
 
-const requestLimit = 4 * time.Second
+const requestLimit, answerLimit = 4 * time.Second, 64 << 20
 
 // Client is one user at one server.
 type Client struct {
@@ -75,6 +75,15 @@ func (c *Client) Load(tree undo.Tree, path string) error {
 	return nil
 }
 
+// Anonymous returns a client that sends no credentials and verifies no server. Its answers prove nothing but that a server is ready.
+func Anonymous() Client {
+	return Client{http: &http.Client{
+		Timeout:       requestLimit,
+		Transport:     &http.Transport{IdleConnTimeout: time.Minute, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+}
+
 // At returns the same user at another server.
 func (c Client) At(server string) Client {
 	c.Server = server
@@ -106,7 +115,7 @@ func (c Client) send(method, path, patch string, answer any) error {
 		return err
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
+	body, err := io.ReadAll(io.LimitReader(response.Body, answerLimit))
 	switch {
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s %s: %w", method, request.URL, Status(response.StatusCode))

@@ -2,5 +2,32 @@
 
 package protocol
 
-// FailoverUnit runs on the control planes of clusters that have several.
-const FailoverUnit = "slipway-failover.service"
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/netip"
+)
+
+const (
+	// FailoverUnit runs on the control planes of clusters that have several.
+	FailoverUnit = "slipway-failover.service"
+	// APIUnit runs on all nodes of a cluster whose endpoint is a name.
+	APIUnit = "slipway-api.service"
+	// APIFolder exists while the host has that unit.
+	APIFolder = "/var/lib/slipway/host/api"
+	// APIApplied has the Digest of the APIServers in effect.
+	APIApplied = APIFolder + "/applied"
+)
+
+// APIServers is the input of "api apply".
+type APIServers struct {
+	// Name and Port are the cluster's endpoint.
+	Name string
+	Port uint16
+	// Node is the address of this host, and Servers are those of the control planes.
+	Node    netip.Addr
+	Servers []netip.Addr
+}
+
+// Digest identifies the input.
+func (a APIServers) Digest() string { return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, a))) }
