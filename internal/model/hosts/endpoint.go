@@ -32,7 +32,8 @@ func Endpoint(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec
 func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, all []hostsv1.Host, others []hostsv1.HostCluster) string {
 	endpoint := Endpoint(cluster, infrastructure)
 	if endpoint.Host == "" {
-		return "the endpoint is missing; set spec.controlPlaneEndpoint.host to a free address in the hosts' network, or to that of your load balancer"
+		return "the endpoint is missing; set spec.controlPlaneEndpoint.host to a free address in the hosts' network, to that of your load balancer, " +
+			"or to a name for the endpointType Name"
 	}
 	if general := cluster.Spec.ControlPlaneEndpoint; general.IsValid() && general != endpoint {
 		return fmt.Sprintf("Cluster %s has another spec.controlPlaneEndpoint; set the endpoint in one place", cluster.Name)
@@ -55,13 +56,17 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 		return ""
 	}
 	address, err := netip.ParseAddr(endpoint.Host)
-	ofHost := infrastructure.EndpointType == hostsv1.EndpointHost
-	if !ofHost && (err != nil || !address.Is4() || !address.IsGlobalUnicast()) {
-		return fmt.Sprintf("a virtual IP must be an IPv4 address of the hosts' network, not %q; for a load balancer set spec.endpointType to LoadBalancer",
+	ofHost, named := infrastructure.EndpointType == hostsv1.EndpointHost, infrastructure.EndpointType == hostsv1.EndpointName
+	if !ofHost && !named && (err != nil || !address.Is4() || !address.IsGlobalUnicast()) {
+		return fmt.Sprintf("a virtual IP must be an IPv4 address of the hosts' network, not %q; "+
+			"for a load balancer set spec.endpointType to LoadBalancer, or to Name for the control planes' own addresses",
 			endpoint.Host)
 	}
 	if port := APIServerPort(cluster); endpoint.Port != port {
 		return fmt.Sprintf("the API servers listen on port %d, not %d; set spec.clusterNetwork.apiServerPort of the Cluster to the endpoint's", port, endpoint.Port)
+	}
+	if named {
+		return cmp.Or(NameProblem(endpoint.Host), nameOfHost(endpoint.Host, all))
 	}
 	if ofHost {
 		if slices.ContainsFunc(all, func(host hostsv1.Host) bool { return isAt(&host, endpoint.Host) }) {
@@ -69,9 +74,13 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 		}
 		return fmt.Sprintf("no Host has the IPv4 address %q; correct spec.controlPlaneEndpoint.host, or remove it to get any free Host", endpoint.Host)
 	}
+	return cmp.Or(noCarrier(cluster, address, all), takenAddress(address, all))
+}
+
+func takenAddress(address netip.Addr, all []hostsv1.Host) string {
 	for i := range all {
 		network := addressNear(all[i].Status.System, address)
-		if all[i].Spec.Address == endpoint.Host || network.Addr() == address {
+		if all[i].Spec.Address == address.String() || network.Addr() == address {
 			return fmt.Sprintf("%s is the address of Host %s; %s", address, all[i].Name, VirtualIPMustBeFree)
 		}
 		if network.Contains(address) && network.Bits() < 31 && (address == network.Masked().Addr() || !network.Contains(address.Next())) {

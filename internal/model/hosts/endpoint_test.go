@@ -19,7 +19,8 @@ func TestEndpointProblem(t *testing.T) {
 		}
 	}
 	virtual, balancer, all := spec(hostsv1.EndpointVirtualIP), spec(hostsv1.EndpointLoadBalancer), fleet("")
-	all[0].Spec.Address = "192.0.2.5"
+	all[0].Spec.Address, all[0].Status.System.Hostname = "192.0.2.5", "one.example.com"
+	named, ofClass := spec(hostsv1.EndpointName), clusterv1.ClusterSpec{Topology: clusterv1.Topology{ClassRef: clusterv1.ClusterClassRef{Name: "a"}}}
 	others := []hostsv1.HostCluster{
 		{ObjectMeta: metav1.ObjectMeta{Name: "old"}, Spec: virtual("10.0.0.10", 6443)},
 		{ObjectMeta: metav1.ObjectMeta{Name: "shared"}, Spec: balancer("10.0.0.11", 443)},
@@ -49,7 +50,17 @@ func TestEndpointProblem(t *testing.T) {
 		{spec: virtual("127.0.0.1", 0), want: "must be an IPv4 address"},
 		{spec: virtual("10.0.0.2", 443), want: "listen on port 6443, not 443"},
 		{spec: virtual("10.0.0.5", 0), want: "the address of Host h00"},
-		{spec: virtual("192.0.2.5", 0), want: "the address of Host h00"},
+		{spec: virtual("192.0.2.5", 0), want: "no Host can carry the virtual IP 192.0.2.5"},
+		{spec: virtual("198.51.100.7", 0), want: `"endpointType: Name"`},
+		{spec: virtual("198.51.100.7", 0), cluster: ofClass, want: `"- {name: endpointType, value: Name}"`},
+		{spec: named("api.example.com", 0)},
+		{spec: named("api.example.com", 443), want: "listen on port 6443, not 443"},
+		{spec: named("api", 0), want: "is a DNS name in lower case"},
+		{spec: named("10.0.0.2", 0), want: "is a DNS name in lower case"},
+		{spec: named("10.0.0.1oo", 0), want: "is a DNS name in lower case"},
+		{spec: named("api.example.com.", 0), want: "is a DNS name in lower case"},
+		{spec: named("api.localhost", 0), want: "is a DNS name in lower case"},
+		{spec: named("one.example.com", 0), want: "is the name of Host h00"},
 		{spec: virtual("10.0.0.0", 0), want: "first or last address of the network 10.0.0.0/24"},
 		{spec: virtual("10.0.0.255", 0), want: "first or last address"},
 	} {

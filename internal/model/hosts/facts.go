@@ -32,6 +32,8 @@ type Facts struct {
 	// Admitted are the nodes in Slipway's rules, and RulesDigest identifies these while they are kept in effect.
 	Admitted    []string
 	RulesDigest string
+	// APIDigest identifies the servers to which the host leads an endpoint that is a name.
+	APIDigest string
 	// Joined is true after kubeadm has configured the kubelet.
 	Joined bool
 	// Firewalls lists unsupported firewall settings. Runtimes are programs, Leftovers are paths, and Ports are Kubernetes' ports in use.

@@ -56,7 +56,7 @@ func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, 
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
 	if infrastructure.EndpointType == hostsv1.EndpointHost {
 		need.EndpointHost = Endpoint(cluster, infrastructure).Host
-	} else if infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
+	} else if infrastructure.EndpointType != hostsv1.EndpointLoadBalancer && infrastructure.EndpointType != hostsv1.EndpointName {
 		if status := cluster.Status.ControlPlane; status != nil && status.DesiredReplicas != nil {
 			need.holders = int(*status.DesiredReplicas)
 		}

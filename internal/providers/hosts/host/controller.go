@@ -32,7 +32,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 			}).WhenChanged(func(machine client.Object) string { return fmt.Sprint(machine.GetGeneration()) }),
 			// Keys, which the operations read.
 			engine.ReadsUncached(&corev1.Secret{}),
-		}, firewallInputs()...),
+		}, append(firewallInputs(), apiInputs()...)...),
 		Outputs: []engine.Output{engine.Writes(hosts.HostKind, "patch", "patch status"), engine.Operates(operations.System)},
 		Observe: observer.observe,
 		Object: func(s Snapshot) client.Object {
@@ -68,7 +68,8 @@ func invariants(s Snapshot, decided plan.Plan[hostsv1.HostStatus]) []string {
 	for _, action := range decided.Actions {
 		operate, operates := action.(plan.Operate)
 		_, admits := operate.Operation.(operations.SetFirewall)
-		if claim := s.Host.Spec.Claim; operates && !admits && (claim == nil || claim.Phase == hostsv1.ClaimActive) {
+		_, leads := operate.Operation.(operations.SetAPIServers)
+		if claim := s.Host.Spec.Claim; operates && !admits && !leads && (claim == nil || claim.Phase == hostsv1.ClaimActive) {
 			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose claim has ended", action))
 		}
 	}

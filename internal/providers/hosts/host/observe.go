@@ -31,8 +31,10 @@ type Snapshot struct {
 	// Machine is the HostMachine that has made the Host's active claim; nil if there is none.
 	Machine *hostsv1.HostMachine
 	// Cluster is that of the Machine; may be nil. Nodes has the addresses of its Nodes, if the host has rules and they can be read.
-	Cluster     *clusterv1.Cluster
-	Nodes       []string
+	Cluster *clusterv1.Cluster
+	Nodes   []string
+	// HostCluster is that of the Cluster if its endpoint is a name, and else nil.
+	HostCluster *hostsv1.HostCluster
 	Inspection  Inspection
 	LastFailure *plan.Failure
 }
@@ -77,7 +79,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 			s.Machine, err = readHolder(ctx, reader.APIReader(), host)
 		}
 	}
-	if err = cmp.Or(err, observeCluster(ctx, reader, &s)); err != nil {
+	if err = cmp.Or(err, observeCluster(ctx, reader, &s), observeHostCluster(ctx, reader, &s)); err != nil {
 		return s, err
 	}
 	s.Inspection = o.inspect(ctx, s)
@@ -102,7 +104,7 @@ func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 		saved = value.(savedInspection)
 		s.Inspection = saved.Inspection
 		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) &&
-			!rulesAreDue(s) && !gainedPeer(s) {
+			!rulesAreDue(s) && !apiServersAreDue(s) && !gainedPeer(s) {
 			return saved.Inspection
 		}
 	}

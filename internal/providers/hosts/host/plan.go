@@ -68,6 +68,8 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 	case s.Machine == nil:
 		return plan.Block("MachineMissing", fmt.Sprintf("HostMachine %s does not exist or has another Host, and its node may still run; "+
 			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name))
+	case apiServersAreDue(s):
+		return plan.Act("Admitting", "", operations.Do(operations.SetAPIServers{On: on(s), API: apiServers(s)}, "it lacks its cluster's current API servers"))
 	case rulesAreDue(s):
 		return plan.Act("Admitting", "", operations.Do(operations.SetFirewall{On: on(s), Rules: rules(s)}, "it lacks its cluster's current rules"))
 	case host.DeletionTimestamp != nil:

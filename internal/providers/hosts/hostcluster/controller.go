@@ -35,6 +35,7 @@ type Snapshot struct {
 	// Abandoned are the Nodes whose machines are gone and whose kubelets are stopped.
 	Abandoned  []corev1.Node
 	ThroughSSH bool
+	APIServers []hostsv1.APIServer
 }
 
 // Controller returns the controller for HostClusters.
@@ -59,6 +60,9 @@ func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
 					return cluster.Status.ThroughSSH != (jumpingCluster(object) != "")
 				}, client.InNamespace(object.GetNamespace()))
 			}).WhenChanged(jumpingCluster),
+			engine.Watches(&hostsv1.Host{}, namedClusters).WhenChanged(func(host client.Object) string {
+				return fmt.Sprint(host.GetGeneration(), host.(*hostsv1.Host).Status.System.NodeAddress)
+			}),
 			engine.Watches(&hostsv1.HostMachine{}, forMachine).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }),
 			engine.WatchesWorkloadNodes(forNode),
 		},
@@ -92,6 +96,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		all := &hostsv1.HostList{}
 		err := cmp.Or(observeAbandoned(ctx, reader, &s), reader.List(ctx, all, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy))
 		s.ThroughSSH = hosts.ThroughSSH(all.Items, cluster.Name)
+		if err == nil && object.Spec.EndpointType == hostsv1.EndpointName {
+			holders := &hostsv1.HostMachineList{}
+			err = reader.List(ctx, holders, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy)
+			s.APIServers = hosts.APIServers(cluster.Name, all.Items, holders.Items)
+		}
 		return s, err
 	}
 	all, others := &hostsv1.HostList{}, &hostsv1.HostClusterList{}
@@ -102,6 +111,13 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	s.Earlier = slices.DeleteFunc(others.Items, func(other hostsv1.HostCluster) bool { return !provisioned(&other) && byAge(other, *object) >= 0 })
 	slices.SortFunc(s.Earlier, byAge)
 	return s, nil
+}
+
+// namedClusters returns all of the namespace, because a Host no longer names its cluster after its release.
+func namedClusters(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
+	return engine.KeysWhere(ctx, reader, &hostsv1.HostClusterList{}, func(cluster *hostsv1.HostCluster) bool {
+		return cluster.Spec.EndpointType == hostsv1.EndpointName
+	}, client.InNamespace(host.GetNamespace()))
 }
 
 func jumpingCluster(host client.Object) string {

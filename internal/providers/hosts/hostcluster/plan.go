@@ -22,7 +22,7 @@ var kind = hostsv1.GroupVersion.WithKind(hostsv1.HostClusterKind)
 // Plan decides the next actions for a HostCluster.
 func Plan(s Snapshot) plan.Plan[hostsv1.HostClusterStatus] {
 	decided, object := decide(s), s.HostCluster
-	status := hostsv1.HostClusterStatus{ThroughSSH: s.ThroughSSH}
+	status := hostsv1.HostClusterStatus{ThroughSSH: s.ThroughSSH, APIServers: s.APIServers}
 	ready := conditions.False(clusterv1.ReadyCondition, decided.Outcome.Reason, decided.Outcome.Message)
 	if provisioned(object) || decided.Outcome.Kind == plan.Converged {
 		status.Initialization.Provisioned, ready = ptr.To(true), conditions.True(clusterv1.ReadyCondition, clusterv1.ReadyReason, "")

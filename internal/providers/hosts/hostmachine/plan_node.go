@@ -129,6 +129,9 @@ func startBootstrap(s Snapshot) plan.Decision {
 		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its name yet", s.Host.Name))
 	case s.NotAdmitting != "":
 		return plan.Wait("WaitingForFirewall", fmt.Sprintf("Host %s does not admit the node yet", s.NotAdmitting)).RecheckAt(s.Now.Add(2 * time.Second))
+	case s.HostCluster != nil && s.HostCluster.Spec.EndpointType == hostsv1.EndpointName && !s.Progress.HasAPIServers:
+		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not lead %s to the control planes yet; see slipway host check %[1]s",
+			s.Host.Name, s.HostCluster.Spec.ControlPlaneEndpoint.Host)).RecheckAt(s.Now.Add(2 * time.Second))
 	case s.NodeNameHolder != "":
 		// The deletion of that Machine would remove the new Node.
 		return plan.Wait("WaitingForNodeName", fmt.Sprintf("Node %s still belongs to Machine %s", hostname, s.NodeNameHolder)).RecheckAt(s.Now.Add(time.Second))

@@ -90,7 +90,9 @@ func (c *Client) Operate(ctx context.Context, operation plan.Operation) error {
 		_, err := run(ctx, node, "RestartFailed", restartScript, nil, on.ClaimID)
 		return err
 	case SetFirewall:
-		return c.setFirewall(ctx, operation)
+		return c.tell(ctx, on, "firewall", operation.Rules)
+	case SetAPIServers:
+		return c.tell(ctx, on, "api", operation.API)
 	case Stop:
 		return release(ctx, node, on, "stop")
 	case Clean:

@@ -3,21 +3,15 @@
 package operations
 
 import (
-	"bytes"
 	"cmp"
-	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
-	"github.com/slipway-project/slipway/internal/providers/access"
 )
 
 // lastRules prints the chains for the input and forwarding of IPv4.
@@ -42,17 +36,6 @@ type SetFirewall struct {
 
 func (o SetFirewall) String() string {
 	return fmt.Sprintf("admit %d nodes to the internal ports of Host %s", len(o.Rules.Nodes), o.Host)
-}
-
-func (c *Client) setFirewall(ctx context.Context, o SetFirewall) error {
-	target, err := c.target(ctx, o.Ref.Namespace, o.On)
-	text, invalid := json.Marshal(o.Rules)
-	if err = cmp.Or(err, invalid); err != nil {
-		return err
-	}
-	return c.Agent.Run(ctx, c.through(target, o.ClaimID, heldScript), access.Call{
-		Args: []string{"firewall", "apply"}, Input: io.NewSectionReader(bytes.NewReader(text), 0, int64(len(text))), Limit: 4 * time.Minute,
-	})
 }
 
 func addFirewall(facts *hosts.Facts, r report) {

@@ -75,6 +75,9 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 		facts.ClaimOwner = r["claim"][1]
 	}
 	addFirewall(&facts, r)
+	if r.value("unit "+protocol.APIUnit) == "active" {
+		facts.APIDigest = r.value("api")
+	}
 	for _, port := range kubernetesPorts {
 		if slices.Contains(r["port"], fmt.Sprintf("%04X", port)) {
 			facts.Ports = append(facts.Ports, port)

@@ -77,7 +77,7 @@ func (c *Client) Progress(ctx context.Context, host *hostsv1.Host) (Progress, er
 		return Progress{}, err
 	}
 	progress := Progress{ClaimID: found.value("claim"), Received: map[string]int64{}, Installed: slices.Contains(found["done"], "install")}
-	progress.BootID = found.value("boot")
+	progress.BootID, progress.HasAPIServers = found.value("boot"), found.has("api")
 	for _, line := range found["received"] {
 		hash, size, _ := strings.Cut(line, " ")
 		progress.Received[hash] = report{"size": {size}}.number("size")

@@ -37,6 +37,8 @@ type Progress struct {
 	ClaimID string
 	// BootID changes with each reboot.
 	BootID string
+	// HasAPIServers is true after SetAPIServers.
+	HasAPIServers bool
 	// Received has the size of each upload by its SHA-256.
 	Received map[string]int64
 	// Installed is true after Install. Settings and Bootstrap are set only then.

@@ -117,6 +117,7 @@ if [ -e "$dir/settings.json" ]; then
 fi
 if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi
 [ ! -e "$dir/firewall" ] || "$root` + protocol.Program + `" firewall remove || exit
+[ ! -e "$dir/api" ] || "$root` + protocol.Program + `" api remove || exit
 rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" \
   "$root` + cloudconfig.StateDirectory + `" "$root` + cloudconfig.BootScriptPath + `" || exit
 for entry in "$dir"/*; do
@@ -134,6 +135,7 @@ for file in "$dir"/cache/*/*/* "$dir"/cache/binaries/restic-for-*; do
   case $file in *.json | */restic-for-*) sum=$(sha256sum < "$file" | cut -c 1-64) ;; *) sum=${file##*/} ;; esac
   [ ! -f "$file" ] || echo "kept=$sum ${file#"$dir"/cache/}"
 done
+[ ! -e "$root` + protocol.APIApplied + `" ] || echo api=
 [ ! -e "$dir/settings.json" ] || printf 'settings=%s\n' "$(cat "$dir/settings.json")"
 ` + protocol.BootScript + `echo end=`
 
@@ -187,11 +189,12 @@ while read -r name _; do
 done < "$root/proc/net/route"
 sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) [0-9A-F:]* 0A .*/port=\1/p' "$root/proc/net/tcp" "$root/proc/net/tcp6"
 ` + folderTrial + `exec 9<&-
-set -- firewalld NetworkManager containerd kubelet slipway-endpoint ` + protocol.RebootUnit + ` ` + protocol.FirewallUnit + `
+set -- firewalld NetworkManager containerd kubelet slipway-endpoint ` + protocol.RebootUnit + ` ` + protocol.FirewallUnit + ` ` + protocol.APIUnit + `
 for state in $(systemctl is-active "$@"); do echo "unit $1=$state"; shift; done
 ! grep -q '^ENABLED=yes' "$root/etc/ufw/ufw.conf" || echo firewall=ufw
 ! grep -q '^DEFAULT_OUTPUT_POLICY=.*\(DROP\|REJECT\)' "$root/etc/default/ufw" || echo ufw-output=
 lines admitted cat "$root` + protocol.FirewallApplied + `"
+show api ` + protocol.APIApplied + `
 for program in containerd dockerd crio cri-dockerd; do ! command -v $program >/dev/null || echo "runtime=$program"; done
 [ ! -e "$root/snap/bin/docker" ] || echo runtime=docker
 for path in /etc/kubernetes/kubelet.conf /etc/kubernetes/pki \

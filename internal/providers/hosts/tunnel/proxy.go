@@ -49,7 +49,7 @@ func (t *Tunnels) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer near.Close()
 	if failure != nil { // clients report only the status line
-		fmt.Fprintf(near, "HTTP/1.1 502 no connection through SSH: %s\r\nContent-Length: 0\r\n\r\n", phrase.OneLine(failure.Error()))
+		fmt.Fprintf(near, "HTTP/1.1 502 %s\r\nContent-Length: 0\r\n\r\n", phrase.OneLine(failure.Error()))
 		return
 	}
 	fmt.Fprint(near, "HTTP/1.1 200 OK\r\n\r\n")
@@ -66,17 +66,28 @@ func (t *Tunnels) connect(ctx context.Context, cluster client.ObjectKey, address
 	found, err := t.find(ctx, cluster)
 	switch {
 	case err != nil:
-		return nil, err
-	case len(found.hosts) == 0:
-		return nil, errors.New("no Host of the cluster answers; see slipway host check")
-	case address != found.endpoint:
+	case found.endpoint != "" && address != found.endpoint:
 		return nil, errors.New("this way leads only to " + found.endpoint)
+	case found.direct, len(found.hosts) == 0 && found.mayRoute && len(found.servers) > 0:
+		return t.toServers(ctx, cluster, found)
+	case len(found.hosts) == 0:
+		err = errors.New("no Host of the cluster answers; see slipway host check")
+	default:
+		var conn net.Conn
+		if conn, err = t.first(ctx, cluster, found, t.dial); err == nil {
+			return conn, nil
+		}
 	}
+	return nil, fmt.Errorf("no connection through SSH: %w", err)
+}
+
+// first begins with the Host that has connected last.
+func (t *Tunnels) first(ctx context.Context, cluster client.ObjectKey, found way, dial Dialer) (net.Conn, error) {
 	slices.SortFunc(found.hosts, func(a, b hostsv1.Host) int { return cmp.Compare(a.Name, b.Name) })
 	last, _ := t.preferred.Load(cluster)
 	at := max(0, slices.IndexFunc(found.hosts, func(host hostsv1.Host) bool { return host.Name == last }))
 	found.hosts = slices.Concat(found.hosts[at:], found.hosts[:at])
-	first := t.race(ctx, found)
+	first := t.race(ctx, cluster, found, dial)
 	if first.err != nil {
 		if len(found.hosts) > mostHosts {
 			t.preferred.Store(cluster, found.hosts[mostHosts].Name)
@@ -94,7 +105,7 @@ type attempt struct {
 }
 
 // race returns the first connection. Else it returns the failure of the first Host, so that conditions keep their text.
-func (t *Tunnels) race(ctx context.Context, w way) attempt {
+func (t *Tunnels) race(ctx context.Context, cluster client.ObjectKey, w way, throughHost Dialer) attempt {
 	results, failure := make(chan attempt), attempt{host: w.hosts[0].Name, err: errors.New("no answer")}
 	try := func(host *hostsv1.Host, dial Dialer) {
 		conn, err := dial(ctx, host, w.endpoint)
@@ -110,10 +121,13 @@ func (t *Tunnels) race(ctx context.Context, w way) attempt {
 		switch {
 		case next < min(len(w.hosts), mostHosts):
 			running++
-			go try(&w.hosts[next], t.dial)
+			go try(&w.hosts[next], throughHost)
 		case w.mayRoute:
 			running, w.mayRoute = running+1, false
-			go try(&hostsv1.Host{}, dialDirectly)
+			routed := w
+			go try(&hostsv1.Host{}, func(ctx context.Context, _ *hostsv1.Host, _ string) (net.Conn, error) {
+				return t.dialDirectly(ctx, cluster, routed)
+			})
 		case running == 0:
 			return failure
 		}
@@ -133,6 +147,9 @@ func (t *Tunnels) race(ctx context.Context, w way) attempt {
 }
 
 // dialDirectly serves a user with a route, but without the keys or a way to the jump host.
-func dialDirectly(ctx context.Context, _ *hostsv1.Host, address string) (net.Conn, error) {
-	return (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", address)
+func (t *Tunnels) dialDirectly(ctx context.Context, cluster client.ObjectKey, w way) (net.Conn, error) {
+	if len(w.servers) > 0 {
+		return t.toServers(ctx, cluster, w)
+	}
+	return (&net.Dialer{Timeout: directTimeout}).DialContext(ctx, "tcp", w.endpoint)
 }

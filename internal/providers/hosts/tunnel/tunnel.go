@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package tunnel reaches the API of a cluster through the SSH connections to its Hosts (docs/adr/0102-api-through-ssh.md).
+// Package tunnel reaches the API of a cluster through the SSH connections to its Hosts (docs/adr/0102-api-through-ssh.md), or at the
+// addresses of its control planes if its endpoint is a name.
 package tunnel
 
 import (
@@ -62,6 +63,9 @@ type way struct {
 	hosts    []hostsv1.Host
 	// mayRoute is true if the endpoint is tried directly when SSH fails. That would not distinguish two sites.
 	mayRoute bool
+	// direct is true for a name without a jump host. servers are those behind a name.
+	direct  bool
+	servers []hostsv1.APIServer
 }
 
 // find takes the endpoint from the HostCluster, in which it cannot change.
@@ -72,16 +76,21 @@ func (t *Tunnels) find(ctx context.Context, key client.ObjectKey) (found way, er
 	}
 	err = cmp.Or(t.objects.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: cluster.Spec.InfrastructureRef.Name}, infrastructure),
 		t.objects.List(ctx, all, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy))
+	endpoint := net.JoinHostPort(infrastructure.Spec.ControlPlaneEndpoint.Host, fmt.Sprint(infrastructure.Spec.ControlPlaneEndpoint.Port))
+	found.servers = infrastructure.Status.APIServers
 	if !hosts.ThroughSSH(all.Items, key.Name) && (err == nil || !infrastructure.Status.ThroughSSH) {
-		return found, err
+		if infrastructure.Spec.EndpointType == hostsv1.EndpointName { // this way needs no right to read Hosts
+			return way{endpoint: endpoint, direct: true, servers: found.servers}, nil
+		}
+		return way{}, err
 	}
 	// Servers ban a client that repeats a refused login, so only the check of a Host tries that.
 	found.hosts = slices.DeleteFunc(hosts.Serving(all.Items, key.Name), func(host hostsv1.Host) bool {
 		return conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse)
 	})
 	found.mayRoute = infrastructure.Spec.Site == ""
-	if at := infrastructure.Spec.ControlPlaneEndpoint; len(found.hosts) > 0 || !found.mayRoute {
-		found.endpoint = net.JoinHostPort(at.Host, fmt.Sprint(at.Port))
+	if len(found.hosts) > 0 || !found.mayRoute || len(found.servers) > 0 {
+		found.endpoint = endpoint
 	}
 	return found, err
 }

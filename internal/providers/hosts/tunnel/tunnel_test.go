@@ -82,7 +82,8 @@ func TestRouteServesOnlyWithoutSSHAndSite(t *testing.T) {
 	for failure, lacksSSH := range map[error]bool{&hosts.Problem{}: true, errors.New("connection refused"): false} {
 		tunnels := New(t.Context(), nil, func(context.Context, *hostsv1.Host, string) (net.Conn, error) { return nil, failure })
 		for _, mayRoute := range []bool{false, true} {
-			if got := tunnels.race(t.Context(), way{server.Listener.Addr().String(), make([]hostsv1.Host, 2), mayRoute}); (got.err == nil) != (lacksSSH && mayRoute) {
+			through := way{endpoint: server.Listener.Addr().String(), hosts: make([]hostsv1.Host, 2), mayRoute: mayRoute}
+			if got := tunnels.race(t.Context(), client.ObjectKey{}, through, tunnels.dial); (got.err == nil) != (lacksSSH && mayRoute) {
 				t.Errorf("%T, %t: got %v", failure, mayRoute, got.err)
 			}
 		}
