@@ -47,7 +47,10 @@ Secrets. kubectl then runs slipway, which gets certificates for some hours from 
 
 --merge adds a context to the file of --output-file, else to that of $KUBECONFIG, else to ~/.kube/config.
 The context has the cluster's name, with a number if that is taken. Other entries and the current context
-stay as they are. Merge again to renew the credentials.`,
+stay as they are. Merge again to renew the credentials.
+
+If the endpoint is a name without a DNS record, the kubeconfig has the address of a ready control plane.
+Without --merge, it also has a context for each control plane.`,
 		Example: `  slipway get kubeconfig demo --merge
   kubectl --context demo get nodes
 
@@ -100,6 +103,10 @@ func (t *tool) getKubeconfig(ctx context.Context, flags kubeconfigFlags, name st
 	}
 	if err != nil {
 		return err
+	}
+	var note string
+	if request.Kubeconfig, note = kubeconfigs.WithServers(ctx, m.client, cluster, request.Kubeconfig); note != "" {
+		t.printNote("%s", note)
 	}
 	if flags.merge {
 		return t.mergeKubeconfig(ctx, request)

@@ -166,7 +166,7 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.StringVar(&flags.request.ServiceCIDR, "service-cidr", creation.DefaultServiceCIDR, "service network")
 	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure: docker, hosts, memory, or an installed provider, such as aws")
 	f.StringVar(&flags.flavor, "flavor", "", "for an installed provider: variant of its template, such as machinepool")
-	f.StringVar(&flags.request.Endpoint, "endpoint", "", "for hosts: ADDRESS[:PORT] of the API servers, a free IPv4 address of the hosts' network")
+	f.StringVar(&flags.request.Endpoint, "endpoint", "", "for hosts: ADDRESS[:PORT] of the API servers, a free IPv4 address of the hosts' network or a DNS name")
 	f.BoolVar(&flags.request.LoadBalancer, "load-balancer", false, "for hosts: --endpoint is your load balancer, in front of port 6443 of the control planes")
 	f.StringArrayVar(&flags.request.CertNames, "cert-name", nil, "another DNS name or IP address for the API's certificate; may be repeated")
 	f.StringVar(&flags.request.Site, "site", "", "for hosts: use the Hosts of this site")

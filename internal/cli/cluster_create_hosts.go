@@ -58,6 +58,9 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 		if warning := creation.OpenPortsWarning(ctx, m.client, cluster); warning != "" {
 			m.warn(warning)
 		}
+		if warning := creation.PlainTextWarning(ctx, m.client, cluster, layout.Infrastructure); warning != "" {
+			m.warn(warning)
+		}
 	}
 	need := bundleNeed{target: flags.target, from: flags.from, versions: []string{version}, architectures: layout.Architectures(all), dryRun: flags.dryRun}
 	return t.provideBundles(ctx, m, need, validate, newProgress(t.err, t.now))

@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/access/kubeconfigs"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/fleet"
 )
@@ -130,5 +131,9 @@ func (s *Server) kubeconfig(ctx context.Context, key client.ObjectKey) (string, 
 		return "", err
 	}
 	text, err := operations.ReadKubeconfig(ctx, s.Fleet.Client, cluster)
-	return string(text), err
+	if err != nil {
+		return "", err
+	}
+	text, _ = kubeconfigs.WithServers(ctx, s.Fleet.Client, cluster, text)
+	return string(text), nil
 }

@@ -76,7 +76,7 @@ func Controller(forecast bool) engine.Controller[Snapshot, configv1.ClusterSetti
 func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
 	outputs := []engine.Output{
 		engine.Writes(clusterKind, "patch", "patch status"), engine.Writes(controlPlaneKind, "patch"), engine.Writes(deploymentKind, "patch"),
-		engine.Writes(setKind, "create"), engine.Writes(settings.Kind, "create"),
+		engine.Writes(setKind, "create"), engine.Writes(settings.Kind, "create"), engine.Writes(classKind, "patch"),
 	}
 	for _, kind := range classKinds() {
 		outputs = append(outputs, engine.Writes(kind, "create"))

@@ -87,7 +87,9 @@ type ClusterSnapshot struct {
 	All        []configv1.ClusterSettings
 	Owners     []settings.Owner
 	LacksClass bool
-	Sets       []addonsv1.ClusterResourceSet
+	// Class is the built-in class of a Cluster whose endpoint is a name.
+	Class *clusterv1.ClusterClass
+	Sets  []addonsv1.ClusterResourceSet
 	// Updater is true if a runtime extension updates Machines, and nil if that is unknown.
 	Updater     *bool
 	LastFailure *plan.Failure
@@ -107,7 +109,12 @@ func observeCluster(ctx context.Context, reader engine.Reader, key engine.Key) (
 	s.Now, s.Cluster, s.LastFailure = reader.Now(), cluster.DeepCopy(), reader.LastFailure()
 	// A Cluster must not cause writes in another namespace.
 	if class := topology.ClassOf(cluster); builtin.ClassOf(cluster) != "" && class.Namespace == key.Namespace {
-		s.LacksClass = apierrors.IsNotFound(reader.Get(ctx, class, &clusterv1.ClusterClass{}, client.UnsafeDisableDeepCopy))
+		found := &clusterv1.ClusterClass{}
+		err := reader.Get(ctx, class, found, client.UnsafeDisableDeepCopy)
+		s.LacksClass = apierrors.IsNotFound(err)
+		if err == nil && builtin.HasNamedEndpoint(cluster) {
+			s.Class = found
+		}
 	}
 	if effective.Of(cluster).Behavior.Value == effective.LikeClusterAPI {
 		if handlers, err := extensions.Handlers(ctx, reader, hooks.UpdateMachine, key.Namespace); err == nil {

@@ -17,6 +17,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
@@ -32,6 +33,7 @@ const clusterController = "cluster-settings"
 
 var (
 	clusterKind      = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
+	classKind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
 	deploymentKind   = clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind)
 	controlPlaneKind = controlplanev1.GroupVersion.WithKind("KubeadmControlPlane")
 	setKind          = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
@@ -50,7 +52,7 @@ func isRefused(cluster *clusterv1.Cluster) bool {
 func PlanCluster(s ClusterSnapshot) plan.Plan[ClusterStatus] {
 	refusal := s.Refusal
 	var actions []plan.Action
-	for _, next := range []func() []plan.Action{s.writeRecord, s.setRanges, s.selectNetwork, s.createClass, s.passOn, s.createSuccessors} {
+	for _, next := range []func() []plan.Action{s.writeRecord, s.setRanges, s.selectNetwork, s.createClass, s.extendClass, s.passOn, s.createSuccessors} {
 		if len(actions) == 0 {
 			actions = next()
 		}
@@ -162,6 +164,20 @@ func (s ClusterSnapshot) createClass() (actions []plan.Action) {
 		}
 	}
 	return actions
+}
+
+// extendClass changes an earlier class only for a Cluster that needs it. Its other Clusters get the same objects as before.
+func (s ClusterSnapshot) extendClass() []plan.Action {
+	if s.Class == nil {
+		return nil
+	}
+	at := builtin.AllowName(s.Class.DeepCopy())
+	if at < 0 {
+		return nil
+	}
+	return []plan.Action{hosts.PatchSpec(classKind, s.Class, "Cluster "+s.Cluster.Name+" has an endpoint of the type Name", plan.PatchOperation{
+		Op: "add", Path: fmt.Sprintf("/spec/variables/%d/schema/openAPIV3Schema/enum/-", at), Value: string(hostsv1.EndpointName),
+	})}
 }
 
 func (s ClusterSnapshot) passOn() (actions []plan.Action) {

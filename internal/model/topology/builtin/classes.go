@@ -4,8 +4,10 @@
 package builtin
 
 import (
+	"bytes"
 	_ "embed"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
@@ -16,6 +18,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
@@ -88,6 +91,21 @@ func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
 		objects = append(objects, object)
 	}
 	return objects
+}
+
+// AllowName adds the endpoint type Name to a class for hosts that an earlier version has created without it. It returns the index of the
+// changed variable, or -1.
+func AllowName(class *clusterv1.ClusterClass) int {
+	name := clusterv1.JSON{Raw: []byte(strconv.Quote(string(hostsv1.EndpointName)))}
+	for i := range class.Spec.Variables {
+		values := &class.Spec.Variables[i].Schema.OpenAPIV3Schema.Enum
+		if class.Name == Hosts && class.Spec.Variables[i].Name == "endpointType" && len(*values) > 0 &&
+			!slices.ContainsFunc(*values, func(value clusterv1.JSON) bool { return bytes.Equal(value.Raw, name.Raw) }) {
+			*values = append(*values, name)
+			return i
+		}
+	}
+	return -1
 }
 
 // NetworkSet returns the set that gives Clusters with its label Slipway's Pod network.

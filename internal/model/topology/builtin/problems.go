@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
@@ -146,17 +147,23 @@ func (c *checker) checkEndpoint(replicas int32, inCluster string) {
 	endpoint := c.text("endpoint")
 	address, _ := netip.ParseAddr(endpoint)
 	port, listens := listeningPort(c.values)
+	named := c.text("endpointType") == string(hostsv1.EndpointName)
 	switch {
+	case endpoint == "" && named:
+		c.fail("endpoint", "set it to a name for the API, such as api.example.com, or api.prod.internal if you have no domain")
 	case endpoint == "" && !listens && inCluster == "":
 		c.fail("endpoint", "set it to the name or address of your load balancer")
 	case endpoint == "" && replicas > 1 && c.IsNew && listens:
-		c.fail("endpoint", "%d control planes need one: set it to a free IPv4 address in the network of the Hosts", replicas)
+		c.fail("endpoint", "%d control planes need one: set it to a free IPv4 address in the network of the Hosts, or to a name with endpointType %s",
+			replicas, hostsv1.EndpointName)
 	case endpoint == "":
 	case !rules.IsSAN(endpoint) || strings.HasPrefix(endpoint, "*"):
 		c.fail("endpoint", "%q is neither an IP address nor a DNS name in lower case: leave out https:// and /24, and put a port into endpointPort", endpoint)
+	case named:
+		c.add(false, "endpoint", hosts.NameProblem(endpoint))
 	case listens && !address.Is4():
-		c.fail("endpoint", "a virtual IP is a free IPv4 address, not %q: set one and add its name to certNames, or set endpointType to %s if you run one",
-			endpoint, hostsv1.EndpointLoadBalancer)
+		c.fail("endpoint", "a virtual IP is a free IPv4 address, not %q: set one and add its name to certNames, or set endpointType to %s if you run one, "+
+			"or to %s for the control planes' own addresses", endpoint, hostsv1.EndpointLoadBalancer, hostsv1.EndpointName)
 	}
 	if actual := cmp.Or(c.Port, fixed.DefaultPort); listens && port != actual {
 		c.fail("endpointPort", "it is %d, and the API servers listen on %d: give it and spec.clusterNetwork.apiServerPort the same value", port, actual)

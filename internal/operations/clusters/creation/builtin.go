@@ -18,6 +18,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/workerless"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
@@ -40,6 +41,9 @@ func (r builtinReader) Get(ctx context.Context, key client.ObjectKey, into clien
 		if apierrors.IsNotFound(err) && object.GetKind() == kind {
 			return runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, into)
 		}
+	}
+	if class, isClass := into.(*clusterv1.ClusterClass); isClass && err == nil {
+		builtin.AllowName(class)
 	}
 	return err
 }
@@ -82,13 +86,27 @@ func (r Request) ValidateForClass(class string, given func(flag string) bool) (s
 
 // OpenPortsWarning is empty if a new Cluster on hosts gets closed internal ports, or if its files say otherwise on purpose.
 func OpenPortsWarning(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) string {
-	all := &configv1.ClusterSettingsList{}
-	_ = c.List(ctx, all, client.InNamespace(cluster.Namespace)) // without the list, the warning is the safe answer
-	if values, _ := settings.Resolve(all.Items, cluster); values[effective.ClosePorts].Source != "" {
+	if givesSetting(ctx, c, cluster, effective.ClosePorts) {
 		return ""
 	}
 	return "On hosts without a firewall, etcd and the kubelets of this cluster answer every address. To close these ports, create it with --class " +
 		builtin.Hosts + ", or set " + effective.ClosePorts + " in ClusterSettings."
+}
+
+// PlainTextWarning is for a new Cluster whose endpoint is a name, because such servers usually talk over a foreign network.
+func PlainTextWarning(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec) string {
+	if infrastructure.EndpointType != hostsv1.EndpointName || givesSetting(ctx, c, cluster, effective.Encrypt) {
+		return ""
+	}
+	return "The Pods of this cluster talk to each other in plain text. To encrypt that, create it with --class " + builtin.Hosts + ", or set " +
+		effective.Encrypt + " in ClusterSettings."
+}
+
+func givesSetting(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, field string) bool {
+	all := &configv1.ClusterSettingsList{}
+	_ = c.List(ctx, all, client.InNamespace(cluster.Namespace)) // without the list, a warning is the safe answer
+	values, _ := settings.Resolve(all.Items, cluster)
+	return values[field].Source != ""
 }
 
 // LeaveToSettings removes the defaults from a new Cluster that would override its ClusterSettings or its built-in class.

@@ -40,7 +40,8 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 	case r.Endpoint == "" && r.LoadBalancer:
 		return nil, operations.UsageErrorf("--load-balancer needs --endpoint: the address of your load balancer")
 	case r.Endpoint == "" && r.ControlPlanes > 1 && !r.ofClass:
-		return nil, operations.UsageErrorf("more than one control plane needs --endpoint: a free IPv4 address of the hosts' network, or that of your --load-balancer")
+		return nil, operations.UsageErrorf("more than one control plane needs --endpoint: a free IPv4 address of the hosts' network, that of your --load-balancer, " +
+			"or a name such as api.example.com")
 	}
 	spec := &hostsv1.HostClusterSpec{
 		EndpointType: hostsv1.EndpointVirtualIP, ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: strings.ToLower(r.Endpoint), Port: defaultAPIServerPort},
@@ -60,9 +61,11 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 		return nil, operations.UsageErrorf("--endpoint: %q is not ADDRESS[:PORT], such as 10.0.0.100 or 10.0.0.100:6443", r.Endpoint)
 	case r.LoadBalancer:
 		spec.EndpointType = hostsv1.EndpointLoadBalancer
+	case err != nil && hosts.NameProblem(endpoint.Host) == "":
+		spec.EndpointType = hostsv1.EndpointName
 	case !address.Is4() || !address.IsGlobalUnicast():
-		return nil, operations.UsageErrorf("--endpoint: a virtual IP must be an IPv4 address of the hosts' network, not %q; for a load balancer, add --load-balancer",
-			endpoint.Host)
+		return nil, operations.UsageErrorf("--endpoint: a virtual IP must be an IPv4 address of the hosts' network, not %q; "+
+			"for a load balancer, add --load-balancer; a name needs a domain, as in api.prod.internal", endpoint.Host)
 	}
 	spec.Site = r.Site
 	if spec.HostSelector, err = parseSelector(r.HostSelector); err != nil {
@@ -130,9 +133,9 @@ func (p *Spec) AvoidNetworks(all []hostsv1.Host, keepPods, keepServices bool) {
 	}
 }
 
-// apiServerPort returns the port of the API servers behind a virtual IP, which forwards nothing; 0 for the default.
+// apiServerPort returns the port of the API servers behind a virtual IP or a name, which forward nothing; 0 for the default.
 func (p Spec) apiServerPort() int32 {
-	if p.Hosts == nil || p.Hosts.EndpointType != hostsv1.EndpointVirtualIP || p.Hosts.ControlPlaneEndpoint.Port == defaultAPIServerPort {
+	if p.Hosts == nil || p.Hosts.EndpointType == hostsv1.EndpointLoadBalancer || p.Hosts.ControlPlaneEndpoint.Port == defaultAPIServerPort {
 		return 0
 	}
 	return p.Hosts.ControlPlaneEndpoint.Port

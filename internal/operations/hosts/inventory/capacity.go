@@ -123,7 +123,7 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 			group.Need.EndpointHost = endpoint.Host
 		}
 		if group.Need.Fixed() && group.Replicas > 1 {
-			return fmt.Errorf("%d control planes need an endpoint: a free IPv4 address of the hosts' network, or that of your load balancer", group.Replicas)
+			return fmt.Errorf("%d control planes need an endpoint: a free IPv4 address of the hosts' network, that of your load balancer, or a name", group.Replicas)
 		}
 		peers := map[string]int{}
 		for placed := range group.Replicas {

@@ -28,6 +28,12 @@ func questionFor(destination move.Destination) probe.Question {
 	}
 	host, _, _ := unstructured.NestedString(cluster.Object, "spec", "controlPlaneEndpoint", "host")
 	port, _, _ := unstructured.NestedInt64(cluster.Object, "spec", "controlPlaneEndpoint", "port")
+	if question.Provider == probe.Hosts { // a name may have no DNS record
+		if servers, _, _ := unstructured.NestedSlice(infrastructure.Object, "status", "apiServers"); len(servers) > 0 {
+			first, _ := servers[0].(map[string]any)
+			host, _ = first["address"].(string)
+		}
+	}
 	serves := host != "" && port != 0 && hasReached(cluster, "controlPlaneInitialized") && !clustertree.ThroughSSH(infrastructure) // Needs has its SSH servers
 	// The listener of a cluster in memory moves with it.
 	if address := net.JoinHostPort(host, strconv.FormatInt(port, 10)); serves && question.Provider != probe.Memory {

@@ -3,10 +3,13 @@
 package pivot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
+	"net/url"
 	"os"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,8 +17,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/access/kubeconfigs"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -40,17 +45,29 @@ func TargetConfig(ctx context.Context, source client.Reader, key client.ObjectKe
 			return nil, nil, ErrNoKubeconfig
 		}
 	}
+	if cluster := (&clusterv1.Cluster{}); fromSecret && source.Get(ctx, key, cluster) == nil {
+		text, _ = kubeconfigs.WithServers(ctx, source, cluster, text)
+	}
 	config, err := inlineConfig(text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("the kubeconfig of Cluster %s cannot be used: %s", key, phrase.OneLine(err.Error()))
 	}
-	if old, err := inlineConfig(saved); len(saved) > 0 && (err != nil || old.Host != config.Host) {
+	if old, err := inlineConfig(saved); len(saved) > 0 && (err != nil || endpointOf(old) != endpointOf(config)) {
 		return nil, nil, fmt.Errorf("%s exists and is not a kubeconfig of Cluster %s; remove it, or choose another file with --output-file", file, key)
 	}
 	if !fromSecret {
 		text = nil
 	}
 	return config, text, nil
+}
+
+// endpointOf is the same for all control planes behind a name.
+func endpointOf(config *rest.Config) string {
+	server, err := url.Parse(config.Host)
+	if err != nil {
+		return config.Host
+	}
+	return net.JoinHostPort(cmp.Or(config.ServerName, server.Hostname()), server.Port()) + server.Path
 }
 
 // inlineConfig refuses a kubeconfig that names files or programs, because other users may write its Secret.
