@@ -37,6 +37,11 @@ type Host struct {
 	Jump *Host
 	// Remote puts the host into a second subnet, behind a router that drops foreign addresses.
 	Remote bool
+	// Rented gives the host a link of its own to a router, one address with the prefix /32, and the device slipway-wg of wireguard-go.
+	// A network cannot have both remote and rented hosts.
+	Rented bool
+	// MTU is that of a rented host's link; 1500 if it is zero.
+	MTU int
 	// Address is set by Start.
 	Address string
 
@@ -50,14 +55,9 @@ func (n *Network) Start(ctx context.Context, hosts ...*Host) error {
 		if err := h.System.image().Ensure(ctx, n.repository); err != nil {
 			return err
 		}
-		if h.subnet = n.subnet; h.Remote {
-			if err := n.connectRemote(ctx); err != nil {
-				return err
-			}
-			h.subnet = n.remote
+		if err := n.place(ctx, h); err != nil {
+			return err
 		}
-		h.network, h.Address = n, h.subnet.address(firstHostByte+n.hosts)
-		n.hosts++
 	}
 	errs := make([]error, len(hosts))
 	var booting sync.WaitGroup
@@ -72,14 +72,36 @@ func (n *Network) Start(ctx context.Context, hosts ...*Host) error {
 	return errors.Join(errs...)
 }
 
+// place gives a host its subnet and its address.
+func (n *Network) place(ctx context.Context, h *Host) error {
+	last := firstHostByte + n.hosts
+	n.hosts++
+	h.network, h.subnet = n, n.subnet
+	switch {
+	case h.Rented:
+		return n.rent(ctx, h, last)
+	case h.Remote:
+		if err := n.connectRemote(ctx); err != nil {
+			return err
+		}
+		h.subnet = n.remote
+	}
+	h.Address = h.subnet.address(last)
+	return nil
+}
+
 func (h *Host) create(ctx context.Context) error {
 	n, key := h.network, h.network.publicKey
+	nameServer := n.address(gatewayByte)
+	if h.Rented {
+		nameServer = h.subnet.address(gatewayByte)
+	}
 	if h.Jump != nil {
 		key = fmt.Sprintf("from=%q %s", h.Jump.Address, key)
 	}
 	_, err := docker(ctx, nil, slices.Concat([]string{"create", returnAfterReboot}, n.MachineFlags(), []string{
 		"--name", h.container(), "--hostname", h.Name, "--network", h.subnet.name, "--ip", h.Address, "--env=KEY=" + key,
-		"--env=NAMESERVER=" + n.address(gatewayByte), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
+		"--env=NAMESERVER=" + nameServer, fmt.Sprint("--env=RENTED=", h.Rented), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
 		"--env=SYSTEM=" + strings.Join(h.System, " "), "--env=EQUIP=" + equipScript, h.System.image().String(), "/bin/sh", "-c", bootScript,
 	})...)
 	return err

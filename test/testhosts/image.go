@@ -15,11 +15,14 @@ import (
 
 // server is a small Debian server with the account admin. The hooks get the new root as $1.
 var server = debianimage.Image{Name: "host", Options: []string{
-	"--include=systemd,systemd-sysv,dbus,openssh-server,sudo,mount,iproute2,nftables,zstd,rsync",
+	"--include=systemd,systemd-sysv,dbus,openssh-server,sudo,mount,iproute2,nftables,zstd,rsync,wireguard-go,wireguard-tools",
 	`--customize-hook=chroot "$1" useradd --create-home --shell /bin/bash admin`,
 	`--customize-hook=echo "admin ALL=(ALL) NOPASSWD: ALL" >"$1/etc/sudoers.d/admin"`,
 	`--customize-hook=rm -f "$1"/etc/ssh/ssh_host_* "$1/etc/machine-id" "$1/var/lib/dbus/machine-id"`,
 }}
+
+// Tools is the image of the router of rented hosts, and of Pods that measure their network.
+var Tools = debianimage.Image{Name: "tools", Options: []string{"--include=iproute2,nftables,tcpdump,iperf3"}}
 
 var image = server.String()
 

@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
-// The last bytes of addresses. The engine assigns the first 128 only. The gateway exists only with remote hosts.
+// The last bytes of addresses. The engine assigns the first 128 only. The gateway exists only with remote or rented hosts.
 const (
 	firstHostByte = 11
 	virtualIPByte = 200
@@ -47,6 +47,8 @@ type Network struct {
 	gateClient *ssh.Client
 	privileges []string
 	hosts      byte
+	// hasRouter is true after the first rented host.
+	hasRouter bool
 	// cgroupV1 and lowDisk describe the engine's machine, which all hosts share.
 	cgroupV1, lowDisk bool
 }
@@ -90,17 +92,17 @@ type subnet struct {
 	prefix netip.Prefix
 }
 
-func (s *subnet) create(ctx context.Context, name, label string) error {
+func (s *subnet) create(ctx context.Context, name, label string, flags ...string) error {
 	s.name = name
 	// Another test can take the subnet in between.
 	for attempt := 1; ; attempt++ {
-		if err := s.createInFreeSubnet(ctx, label); err == nil || attempt == 3 || !strings.Contains(err.Error(), "overlaps") {
+		if err := s.createInFreeSubnet(ctx, label, flags); err == nil || attempt == 3 || !strings.Contains(err.Error(), "overlaps") {
 			return err
 		}
 	}
 }
 
-func (s *subnet) createInFreeSubnet(ctx context.Context, label string) error {
+func (s *subnet) createInFreeSubnet(ctx context.Context, label string, flags []string) error {
 	// Only the engine knows a free subnet.
 	if _, err := docker(ctx, nil, "network", "create", "--label", label, s.name); err != nil {
 		return err
@@ -115,9 +117,11 @@ func (s *subnet) createInFreeSubnet(ctx context.Context, label string) error {
 	if _, err := docker(ctx, nil, "network", "rm", s.name); err != nil {
 		return err
 	}
-	_, err = docker(ctx, nil, "network", "create", "--label", label, "--subnet", s.address(0)+"/24", "--ip-range", s.address(0)+"/25",
-		"--gateway", s.address(1), "--aux-address", "DefaultGatewayIPv4="+s.address(gatewayByte),
-		"--opt", "com.docker.network.bridge.enable_ip_masquerade=false", s.name)
+	_, err = docker(ctx, nil, append([]string{
+		"network", "create", "--label", label, "--subnet", s.address(0) + "/24", "--ip-range", s.address(0) + "/25",
+		"--gateway", s.address(1), "--aux-address", "DefaultGatewayIPv4=" + s.address(gatewayByte),
+		"--opt", "com.docker.network.bridge.enable_ip_masquerade=false", s.name,
+	}, flags...)...)
 	return err
 }
 

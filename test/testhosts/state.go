@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// systemScript prints files with their owners, modes and contents, units, mounts and processes. Accounts are files too. It leaves out
-// the system's own changes:
+// systemScript prints files with their owners, modes and contents, units, mounts, processes and the keys of wireguard-go. Accounts are
+// files too. It leaves out the system's own changes:
 //   - the journal and the records of logins and of sudo;
 //   - the state of systemd, sudo and logins in /run, where the list of units shows what matters;
 //   - the units, mounts and processes of SSH sessions, which the checks of a free host open;
@@ -27,6 +27,7 @@ find /run/systemd \( -path '/run/systemd/system*' -o -path '/run/systemd/transie
 systemctl list-unit-files --no-legend | awk '$1 !~ /^(session-|run-user-)/ { print "unit file", $1, $2 }'
 systemctl list-units --no-legend --plain --type=service,slice,scope,socket,timer | awk '$1 !~ /^(session-|user[-@])/ { print "unit", $1, $3 }'
 awk '$5 !~ /^\/run\/user\// { print "mount", $5 }' /proc/self/mountinfo
+[ ! -e /run/wireguard/slipway-wg.sock ] || for part in public-key peers; do wg show slipway-wg $part | sed "s/^/wireguard $part /"; done
 find /sys/fs/cgroup -maxdepth 2 -name 'kube*' -printf 'cgroup %p\n'
 find /proc/[0-9]*/exe -lname '*' ! -lname '/usr/bin/*' ! -lname '/usr/sbin/*' ! -lname '/usr/lib/systemd/*' -printf 'process %l\n' 2>/dev/null || true`
 
