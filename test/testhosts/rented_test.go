@@ -63,6 +63,8 @@ ip route delete %[1]s; ip address delete %[2]s/32 dev eth0`, b.Address, foreign,
 			t.Errorf("the router has a way out: %s %v", routes, err)
 		}
 	})
+	before, err := a.State(t.Context())
+	must(t, err)
 	t.Run("MTU", func(t *testing.T) {
 		await(t, a, fmt.Sprintf("head -c 1450 /dev/zero >/dev/udp/%[1]s/9; ip route get %[1]s | grep 'mtu 1400'", b.Address))
 	})
@@ -76,7 +78,7 @@ ip route delete %[1]s; ip address delete %[2]s/32 dev eth0`, b.Address, foreign,
 		must(t, b.EndSilence(t.Context()))
 		expectRented(t, b, 1400, a)
 	})
-	t.Run("state", func(t *testing.T) { testState(t, b) })
+	t.Run("state", func(t *testing.T) { testState(t, a, before) })
 	t.Run("reboot and installation", func(t *testing.T) {
 		must(t, errors.Join(b.PowerOff(t.Context()), b.PowerOn(t.Context())))
 		expectRented(t, b, 1400, a)
@@ -86,16 +88,14 @@ ip route delete %[1]s; ip address delete %[2]s/32 dev eth0`, b.Address, foreign,
 }
 
 // testState expects that the state shows a key, and that both ways to end wireguard-go bring back an empty device.
-func testState(t *testing.T, h *Host) {
-	before, err := h.State(t.Context())
-	must(t, err)
+func testState(t *testing.T, h *Host, before State) {
 	changes := func() string {
 		after, err := h.State(t.Context())
 		must(t, err)
 		return strings.Join(before.Changes(after), "\n")
 	}
 	for _, fault := range []string{"systemctl kill --signal=KILL wireguard-go", "ip link delete slipway-wg"} {
-		h.MustRun(t, "wg set slipway-wg private-key <(wg genkey); ip link set slipway-wg up")
+		h.MustRun(t, "wg set slipway-wg private-key <(wg genkey); ip link set slipway-wg mtu 1300 up")
 		if got := changes(); !strings.Contains(got, "+ wireguard public-key") {
 			t.Errorf("a key has changed only: %s", got)
 		}
@@ -109,7 +109,8 @@ func testState(t *testing.T, h *Host) {
 
 func TestRentedSystems(t *testing.T) {
 	var hosts []*Host
-	for _, system := range []string{"debian-12 ufw networkd", "debian-12 firewalld NetworkManager", "debian-13 firewalld networkd", "debian-13 ufw NetworkManager"} {
+	systems := []string{"debian-12 ufw networkd", "debian-12 firewalld NetworkManager", "debian-13 firewalld networkd", "debian-13 ufw NetworkManager"}
+	for _, system := range systems {
 		hosts = append(hosts, &Host{Name: fmt.Sprint("h", len(hosts)), System: strings.Fields(system), Rented: true, MTU: 1400})
 	}
 	StartForTest(t, "../..", hosts...)

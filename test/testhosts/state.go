@@ -32,14 +32,15 @@ find /sys/fs/cgroup -maxdepth 2 -name 'kube*' -printf 'cgroup %p\n'
 find /proc/[0-9]*/exe -lname '*' ! -lname '/usr/bin/*' ! -lname '/usr/sbin/*' ! -lname '/usr/lib/systemd/*' -printf 'process %l\n' 2>/dev/null || true`
 
 // networkScript runs in another container with the host's network, because the host may lack the tools. It leaves out counters and
-// random values among the sysctls, and the engine's numbers of interfaces.
+// random values among the sysctls, the engine's numbers of interfaces, and the sysctls of wireguard-go's device, which with the kernel's
+// module would not exist.
 const networkScript = `set -e -o pipefail
 ip -brief link | awk '{ sub(/@.*/, "", $1); print "link", $1, $2 }'
 ip -brief address | awk '{ for (i = 3; i <= NF; i++) if ($i !~ /^fe80/) print "address", $i }'
 for family in -4 -6; do ip $family route show table all | sed '/fe80/d; s/^/route /'; ip $family rule | sed 's/^/routing rule /'; done
 nft --stateless list ruleset 2>/dev/null |
 	awk '$1 == "table" { table = $2 " " $3; chain = "" } $1 == "chain" { chain = $2 } NF { print "rule", table, chain, $0 }'
-{ grep -rs '' /proc/sys/net || true; } | grep -Ev '/(nf_conntrack_count|tcp_fastopen_key|netdev_rss_key):' | sed 's/^/sysctl /'`
+{ grep -rs '' /proc/sys/net || true; } | grep -Ev '/(nf_conntrack_count|tcp_fastopen_key|netdev_rss_key):|/slipway-wg/' | sed 's/^/sysctl /'`
 
 // enginePort matches the ports of the engine's name server, which change at each start.
 var enginePort = regexp.MustCompile(`(127\.0\.0\.11:|127\.0\.0\.11 (udp|tcp) sport )\d+`)
