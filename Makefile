@@ -229,6 +229,8 @@ bench-move: binaries ## measure a move of N clusters to a second management clus
 	$(BENCH) -clusters $(or $(N),100)
 bench-volumes: RUN = TestVolumeSpeed
 bench-volumes: e2e ## measure the move of a volume against rsync over SSH
+bench-encryption: RUN = TestRented/speed
+bench-encryption: e2e ## measure the encrypted Pod network against a WireGuard link made by hand
 bench-freeze: RUN = TestFreezeSpeed
 bench-freeze: e2e ## measure the pause of PostgreSQL in a frozen backup
 bench-page: build $(WEB) ## measure the page with N clusters

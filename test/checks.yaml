@@ -127,6 +127,11 @@ shards:
 - name: hosts-faults
   prepare: make images && hack/prerequisites s3
   e2e: [TestHostsFaults, TestHostsLostQuorum]
+- name: rented
+  markdown: true
+  prepare: make images && hack/prerequisites traefik
+  e2e: [TestRented]
+- {name: rented-life, prepare: make images, e2e: [TestRentedControlPlanes]}
 - name: total-loss
   markdown: true
   prepare: make images
@@ -164,6 +169,8 @@ shards:
 - {name: soak-109, prepare: make images, steps: [{name: seed, run: make soak SEED=109 STEPS=new, tests: [test/e2e TestSoak]}]}
 - {name: soak-110, prepare: make images, steps: [{name: seed, run: make soak SEED=110 STEPS=new, tests: [test/e2e TestSoak]}]}
 - {name: soak-123, prepare: make images, steps: [{name: seed, run: make soak SEED=123 STEPS=new, tests: [test/e2e TestSoak]}]}
+- {name: soak-228, prepare: make images, steps: [{name: seed, run: make soak SEED=228, tests: [test/e2e TestSoak]}]}
+- {name: soak-234, prepare: make images, steps: [{name: seed, run: make soak SEED=234, tests: [test/e2e TestSoak]}]}
 - {name: class-versions, prepare: make images, e2e: [TestClassVersions]}
 - {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
 - name: charts

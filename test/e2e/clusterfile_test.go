@@ -12,7 +12,7 @@ import (
 
 const productionExample = "examples/production.yaml"
 
-// clusterFile is a user's copy of productionExample, which describes the cluster "prod".
+// clusterFile is a user's copy of an example, which describes the cluster "prod".
 type clusterFile struct {
 	management *managementCluster
 	text       string
@@ -21,11 +21,17 @@ type clusterFile struct {
 // productionFile changes only the addresses and the version, so that the tests boot the cluster that the manual recommends.
 func (p *hostPool) productionFile(kubernetesVersion string) *clusterFile {
 	p.t.Helper()
-	text, err := os.ReadFile(filepath.Join(repoRoot, productionExample))
-	p.must(err)
-	f := &clusterFile{management: p.managementCluster, text: string(text)}
+	f := p.exampleFile(productionExample, kubernetesVersion)
 	f.replace("10.0.0.100", p.network.VirtualIP())
 	f.replace("10.0.0.200-10.0.0.220", p.network.SecondVirtualIP())
+	return f
+}
+
+func (p *hostPool) exampleFile(example, kubernetesVersion string) *clusterFile {
+	p.t.Helper()
+	text, err := os.ReadFile(filepath.Join(repoRoot, example))
+	p.must(err)
+	f := &clusterFile{management: p.managementCluster, text: string(text)}
 	f.setVersion(talkTo, kubernetesVersion)
 	return f
 }
@@ -35,7 +41,7 @@ func (f *clusterFile) replace(old, replacement string) {
 	t := f.management.t
 	t.Helper()
 	if count := strings.Count(f.text, old); count != 1 {
-		t.Fatalf("the copy of %s has %q %d times; want it once:\n%s", productionExample, old, count, f.text)
+		t.Fatalf("the copy of the example has %q %d times; want it once:\n%s", old, count, f.text)
 	}
 	f.text = strings.Replace(f.text, old, replacement, 1)
 }

@@ -81,13 +81,16 @@ func TestFromGit(t *testing.T) {
 		!strings.Contains(described, "storage, load-balancer, metrics") {
 		t.Errorf("an add-on is missing, or the Machines have changed from %s to %s", before, after)
 	}
-	p.stage("HTTPS", func(t *testing.T) {
-		folder := t.TempDir()
-		home, err := os.UserCacheDir()
-		repository, unknown := filepath.Abs(repoRoot)
-		p.must(errors.Join(err, unknown, os.Symlink(repository+"/examples", folder+"/examples"), os.Symlink(home+"/slipway-tests/traefik", folder+"/traefik")))
-		p.follow("docs/guides/https.md", folder, "10.0.0.200", p.network.SecondVirtualIP(), "curl ", "curl --noproxy '*' ")
-	})
+	p.stage("HTTPS", func(*testing.T) { p.followHTTPS("10.0.0.200", p.network.SecondVirtualIP()) })
+}
+
+// followHTTPS returns the folder in which it has followed the guide.
+func (p *hostPool) followHTTPS(replace ...string) string {
+	folder := p.t.TempDir()
+	home, err := os.UserCacheDir()
+	p.must(errors.Join(err, os.Symlink(repoRoot+"/examples", folder+"/examples"), os.Symlink(home+"/slipway-tests/traefik", folder+"/traefik")))
+	p.follow("docs/guides/https.md", folder, append(replace, "curl ", "curl --noproxy '*' ")...)
+	return folder
 }
 
 func (p *hostPool) hostManifests(hosts []*testhosts.Host) string {

@@ -26,7 +26,7 @@ func newPrivateSite(t *testing.T, seed uint64, count int) (p *hostPool, hosts []
 		t.Logf("%s has %s", hosts[i].Name, system)
 	}
 	p = newHostPool(t, append([]*testhosts.Host{gate}, hosts...)...)
-	p.gate, p.proxy = gate, p.serveProxy()
+	p.gate, p.proxy = gate, p.serveProxy(p.network.Dial)
 	delete(p.hosts, gate.Name)
 	p.must(p.network.Hide(t.Context(), gate, hosts...))
 	if conn, err := net.DialTimeout("tcp", hosts[0].Address+":22", time.Second); err == nil {
@@ -36,9 +36,9 @@ func newPrivateSite(t *testing.T, seed uint64, count int) (p *hostPool, hosts []
 }
 
 // serveProxy returns a way to the API that does not depend on Slipway, whose management cluster some tests stop.
-func (p *hostPool) serveProxy() string {
+func (p *hostPool) serveProxy(dial func(context.Context, string, string) (net.Conn, error)) string {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		far, err := p.network.Dial(r.Context(), "tcp", r.Host)
+		far, err := dial(r.Context(), "tcp", r.Host)
 		if err != nil {
 			w.WriteHeader(http.StatusBadGateway)
 			return
@@ -62,7 +62,7 @@ func (m *managementCluster) Route(_ context.Context, _ client.ObjectKey, kubecon
 	if m.proxy == "" {
 		return kubeconfig
 	}
-	return bytes.Replace(kubeconfig, []byte("    server:"), []byte("    proxy-url: "+m.proxy+"\n    server:"), 1)
+	return bytes.ReplaceAll(kubeconfig, []byte("    server:"), []byte("    proxy-url: "+m.proxy+"\n    server:"))
 }
 
 // openPorts returns the ports of an address that accept a connection from a host.

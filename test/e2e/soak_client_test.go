@@ -20,11 +20,12 @@ import (
 
 // soakClient writes one row after the other through the LoadBalancer, from outside the cluster.
 type soakClient struct {
-	address string
-	http    *http.Client
+	http *http.Client
 
-	mu     sync.Mutex
-	writes []soakWrite // the index is the row
+	mu sync.Mutex
+	// addresses stand for the records of a name. The client uses the first, and moves it to the end after a failure.
+	addresses []string
+	writes    []soakWrite // the index is the row
 }
 
 type soakWrite struct {
@@ -40,24 +41,39 @@ func startSoakClient(t *testing.T, address string) *soakClient {
 	local := testimages.Listen(t, address)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: local.Addr().(*net.TCPAddr).IP}}
 	local.Close()
-	return startSoakClientWith(t, address, dialer.DialContext)
+	return startSoakClientWith(t, []string{address}, dialer.DialContext)
 }
 
-func startSoakClientWith(t *testing.T, address string, dial func(context.Context, string, string) (net.Conn, error)) *soakClient {
-	c := &soakClient{address: address}
+func startSoakClientWith(t *testing.T, addresses []string, dial func(context.Context, string, string) (net.Conn, error)) *soakClient {
+	c := &soakClient{addresses: addresses}
 	c.http = &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 	var writing sync.WaitGroup
 	t.Cleanup(writing.Wait)
 	writing.Go(func() {
 		for row := 0; t.Context().Err() == nil; row++ {
-			problem := unless(c.sql(address, fmt.Sprintf("insert into rows values (%d)", row)), "INSERT 0 1")
+			problem := unless(c.sql(c.address(), fmt.Sprintf("insert into rows values (%d)", row)), "INSERT 0 1")
 			c.mu.Lock()
 			c.writes = append(c.writes, soakWrite{at: time.Now(), problem: problem})
+			if problem != "" {
+				c.addresses = slices.Concat(c.addresses[1:], c.addresses[:1])
+			}
 			c.mu.Unlock()
 			time.Sleep(500 * time.Millisecond)
 		}
 	})
 	return c
+}
+
+func (c *soakClient) address() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.addresses[0]
+}
+
+func (c *soakClient) setAddresses(addresses []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.addresses = addresses
 }
 
 // unless describes an answer, unless it is the wanted one.
@@ -132,7 +148,7 @@ func (c *soakClient) giveUp(from, to time.Time) {
 // missingRows describes the acknowledged rows that the database lacks.
 func (c *soakClient) missingRows() string {
 	writes := c.since(time.Time{})
-	answer := "\n" + c.sql(c.address, "table rows") + "\n"
+	answer := "\n" + c.sql(c.address(), "table rows") + "\n"
 	var missing []int
 	for row, write := range writes {
 		if write.problem == "" && !write.givenUp && !strings.Contains(answer, fmt.Sprintf("\n%d\n", row)) {

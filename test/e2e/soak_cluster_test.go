@@ -25,7 +25,7 @@ var soakClusters = map[string]func(*soak) soakCluster{
 	"flags": func(s *soak) soakCluster { return fromFlags{s} },
 }
 
-// fromFile makes each change by an edit of examples/production.yaml.
+// fromFile makes each change by an edit of examples/production.yaml or examples/rented.yaml.
 type fromFile struct {
 	s    *soak
 	file *clusterFile
@@ -34,7 +34,11 @@ type fromFile struct {
 }
 
 func (c *fromFile) create(kubernetesVersion string) {
-	c.file, c.lastAddress = c.s.productionFile(kubernetesVersion), netip.MustParseAddr(c.s.network.SecondVirtualIP())
+	if c.s.rented {
+		c.file = c.s.rentedFile(kubernetesVersion)
+	} else {
+		c.file, c.lastAddress = c.s.productionFile(kubernetesVersion), netip.MustParseAddr(c.s.network.SecondVirtualIP())
+	}
 	c.file.apply("--wait=9m")
 }
 

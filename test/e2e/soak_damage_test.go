@@ -13,6 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 const edgePort = ":8081"
@@ -38,6 +40,9 @@ func (s *soak) damage(since time.Time) string {
 		if problem := s.nodeProblem(node); problem != "" {
 			return node.Name + ": " + problem
 		}
+		if problem := s.rentedProblem(s.hosts[node.Name], len(nodes.Items)-1); problem != "" {
+			return node.Name + ": " + problem
+		}
 	}
 	return ""
 }
@@ -53,10 +58,11 @@ func (s *soak) workloadProblem(ctx context.Context) string {
 	for _, each := range daemonSets.Items {
 		whole[each.Name] = each.Status.NumberReady >= max(1, each.Status.DesiredNumberScheduled)
 	}
-	for _, name := range []string{
-		"coredns", "kube-proxy", "slipway-network", "slipway-metallb-controller", "slipway-metallb-speaker", "slipway-local-path", "slipway-metrics-server",
-		"web", "edge",
-	} {
+	loadBalancer := []string{"slipway-metallb-controller", "slipway-metallb-speaker"}
+	if s.rented {
+		loadBalancer = []string{"slipway-node-addresses"}
+	}
+	for _, name := range append(loadBalancer, "coredns", "kube-proxy", "slipway-network", "slipway-local-path", "slipway-metrics-server", "web", "edge") {
 		if !whole[name] {
 			return name + " lacks ready Pods"
 		}
@@ -68,12 +74,19 @@ func (s *soak) nodeProblem(node corev1.Node) string {
 	if !isReady(node) || node.Spec.Unschedulable {
 		return "the Node is not ready for Pods"
 	}
-	host, services, programs := s.hosts[node.Name], "kubelet containerd", "kube-proxy slipway-network metallb-speaker"
+	host, services, programs := s.hosts[node.Name], "kubelet containerd", "kube-proxy slipway-network"
+	ofControlPlanes := " slipway-failover"
+	if s.rented {
+		services += " slipway-api"
+	} else {
+		programs += " metallb-speaker"
+		ofControlPlanes += " slipway-endpoint"
+	}
 	if problem := unless(s.client.get(host.Address+edgePort, "/cgi-bin/relay"), "1"); problem != "" {
 		return "the way from its hostPort to the Service: " + problem
 	}
 	if isControlPlaneNode(node) {
-		services += " slipway-endpoint slipway-failover"
+		services += ofControlPlanes
 		programs += " etcd kube-scheduler kube-controller"
 		if problem := s.apiServerProblem(host.Address, "kubernetes"); problem != "" {
 			return problem
@@ -82,6 +95,24 @@ func (s *soak) nodeProblem(node corev1.Node) string {
 	missing, err := host.Run(s.t.Context(), `for each in `+programs+`; do grep -qsx $each /proc/[0-9]*/comm || echo "$each does not run"; done
 for each in `+services+`; do systemctl is-active --quiet $each || echo "$each is stopped"; done
 ls /etc/cni/net.d/*.conflist >/dev/null`)
+	if err != nil {
+		return err.Error()
+	}
+	return missing
+}
+
+// rentedProblem looks at the parts that only the node of a rented host has.
+func (s *soak) rentedProblem(host *testhosts.Host, peers int) string {
+	if !s.rented {
+		return ""
+	}
+	if problem := unless(s.client.sql(host.Address, "select 1"), "1"); problem != "" {
+		return "the Service on its address: " + problem
+	}
+	missing, err := host.Run(s.t.Context(), fmt.Sprintf(`grep -qFw %[1]s /etc/hosts || echo "/etc/hosts lacks the endpoint"
+nft list tables | grep -q ' slipway-api$' || echo "the table slipway-api is missing"
+timeout 3 bash -c ': </dev/tcp/%[1]s/6443' || echo "the endpoint does not answer"
+peers=$(wg show slipway-wg peers | wc -l); [ $peers = %[2]d ] || echo "WireGuard has $peers peers instead of %[2]d"`, rentedEndpoint, peers))
 	if err != nil {
 		return err.Error()
 	}

@@ -39,7 +39,7 @@ func (table soakTable) draw(seed uint64) (names []string, _ error) {
 	for subject, rows := range table {
 		subjects = append(subjects, subject)
 		for _, row := range rows {
-			if row.since <= seed {
+			if row.fits(seed) {
 				decks[subject], choices[row.name] = append(decks[subject], row.name), row.choices()
 			}
 		}

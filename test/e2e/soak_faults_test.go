@@ -17,22 +17,25 @@ var soakFaults = map[string][]soakStep{
 	"power": {
 		{name: "power@", do: (*soak).powerOff, end: (*soak).powerOn, cause: "HOST", harmlessElsewhere: true},
 		{name: "power-cut", do: everywhere((*soak).powerOff), end: everywhere((*soak).powerOn), cause: `Host server-\d`},
+		{name: "silence@", since: 181, only: rentedServers, do: (*soak).silenceHost, end: (*soak).endSilence, cause: "HOST", harmlessElsewhere: true},
 	},
 	"links": {
 		{name: "link@", do: script(linkDown), end: script(linkUp), cause: "HOST", harmlessElsewhere: true},
-		{name: "jump-host", do: (*soak).loseGate, end: (*soak).restoreGate, cause: "^HostMachine.*jump host", harmless: true},
+		{name: "jump-host", only: privateSite, do: (*soak).loseGate, end: (*soak).restoreGate, cause: "^HostMachine.*jump host", harmless: true},
 		{name: "link-flap@", do: script(linkDown + "; sleep 3; " + linkUp), cause: "HOST"},
 	},
 	"rules": {
 		{name: "rules@", do: script("systemctl restart nftables"), cause: "HOST"},
 		{name: "firewall-reload", do: everywhere(script(reloadFirewall)), cause: "rules|Service", harmless: true},
 		{name: "rules-everywhere", do: everywhere(script("nft flush ruleset")), cause: "rules|Service"},
+		{name: "api-name@", since: 181, only: rentedServers, do: script(deleteAPIName), cause: "HOST", harmless: true},
 	},
 	"routes": {
 		{name: "routes@", do: script("ip route flush proto 83"), cause: "HOST"},
 		{name: "network-restart@", do: script("systemctl try-restart NetworkManager systemd-networkd systemd-resolved"), cause: "HOST", harmless: true},
 		{name: "pod-routes@", do: script("ip route flush scope host"), cause: "HOST"},
 		{name: "forwarding@", do: script("echo 0 >/proc/sys/net/ipv4/ip_forward"), cause: "forward"},
+		{name: "api-table@", since: 181, only: rentedServers, do: script(deleteAPITable), cause: "HOST", harmless: true},
 	},
 	"disks": {
 		{name: "etcd-database@", do: zeroEtcd("snap/db"), cause: etcdOfHost, harmless: true},
@@ -47,9 +50,10 @@ var soakFaults = map[string][]soakStep{
 	},
 	"processes": {
 		killed("etcd"), killed("kube-apiserver"), killed("kube-controller-manager"), killed("kube-scheduler"), killed("kube-proxy"),
-		killed("kubelet"), killed("containerd"), killed("slipway-host"), killed("slipway-network"), killed("metallb-speaker"),
+		killed("kubelet"), killed("containerd"), killed("slipway-host"), killed("slipway-network"), killed("metallb-speaker").onlyOn(privateSite),
 		{name: "kill-postgres", do: func(s *soak, _ *testhosts.Host) { s.on(s.hostAs("db"), kill("postgres")) }, cause: "db-0"},
-		stopped("kubelet"), stopped("containerd"), stopped("slipway-endpoint"),
+		{name: "wireguard-device@", since: 181, only: rentedServers, do: script("ip link delete slipway-wg"), cause: "HOST", harmless: true},
+		stopped("kubelet"), stopped("containerd"), stopped("slipway-endpoint").onlyOn(privateSite),
 	},
 	"add-ons": {
 		{name: "no-dns", do: inCluster("scale -n kube-system deployment/coredns --replicas=0"), cause: "DNS"},
@@ -72,9 +76,12 @@ var soakFaults = map[string][]soakStep{
 }
 
 const (
-	etcdOfHost = "etcd.*HOST|HOST.*etcd"
-	linkDown   = "ip link set eth0 down"
-	linkUp     = "ip link set eth0 up"
+	etcdOfHost     = "etcd.*HOST|HOST.*etcd"
+	linkDown       = "ip link set eth0 down"
+	linkUp         = "ip link set eth0 up"
+	deleteAPITable = "nft delete $(nft list tables | grep ' slipway-api$')"
+	// The engine mounts /etc/hosts, so the file cannot be replaced.
+	deleteAPIName = `grep -qF ` + rentedEndpoint + ` /etc/hosts; rest=$(grep -vF ` + rentedEndpoint + ` /etc/hosts); echo "$rest" >/etc/hosts`
 	// All hosts share one disk, so etcd gets a small one of its own for this fault.
 	fillEtcdDisk = `mv /var/lib/etcd/member /var/tmp; mount -t tmpfs -o size=512m,mode=700 disk /var/lib/etcd; mv /var/tmp/member /var/lib/etcd
 rm -f /var/lib/etcd/member/wal/*.tmp; cat /dev/zero >/var/lib/etcd/filler || true`
@@ -148,9 +155,11 @@ func (s *soak) addDeadWebhook(*testhosts.Host) {
   rules: [{operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods]}]}]}`, "apply", "-f", "-")
 }
 
-func (s *soak) powerOff(host *testhosts.Host)  { s.must(host.PowerOff(s.t.Context())) }
-func (s *soak) powerOn(host *testhosts.Host)   { s.must(host.PowerOn(s.t.Context())) }
-func (s *soak) killManagement(*testhosts.Host) { s.kill() }
+func (s *soak) powerOff(host *testhosts.Host)    { s.must(host.PowerOff(s.t.Context())) }
+func (s *soak) powerOn(host *testhosts.Host)     { s.must(host.PowerOn(s.t.Context())) }
+func (s *soak) silenceHost(host *testhosts.Host) { s.must(host.Silence(s.t.Context())) }
+func (s *soak) endSilence(host *testhosts.Host)  { s.must(host.EndSilence(s.t.Context())) }
+func (s *soak) killManagement(*testhosts.Host)   { s.kill() }
 
 func (s *soak) startManagement(*testhosts.Host) {
 	s.startForeground()

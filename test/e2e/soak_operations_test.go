@@ -19,7 +19,7 @@ import (
 var soakOperations = []soakStep{
 	{name: "worker", do: both((*soak).toggleWorker, inCluster("delete pod db-0")), changesMachines: true},
 	{name: "chart", do: (*soak).applyChart, harmless: true},
-	{name: "settings", do: (*soak).changeSettings, harmless: true},
+	{name: "settings", only: privateSite, do: (*soak).changeSettings, harmless: true},
 	{name: "snapshot", do: typed("slipway snapshot create prod; slipway snapshot verify prod --key slipway.key"), harmless: true},
 	{name: "check", do: typed("slipway check cluster prod"), harmless: true},
 	{name: "maintain@", do: (*soak).maintainHost, harmlessElsewhere: true},

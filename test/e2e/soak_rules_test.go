@@ -26,13 +26,7 @@ const (
 func (s *soak) take(name string) {
 	step, role, err := soakRows().find(name)
 	s.must(err)
-	defer func() {
-		if s.t.Failed() {
-			logf(s.t, "%s\n%s", s.slipway("why", "cluster/prod"), s.w.kubectl("", "get", "nodes,pods", "-A", "-o", "wide", "--request-timeout=10s"))
-			logf(s.t, "%s\n%s\n%s", s.kubectl("", "get", "volumetasks", "--request-timeout=10s"), s.w.kubectl("", "get", "pv,pvc,jobs", "--request-timeout=10s"),
-				s.w.kubectl("", "events", "--request-timeout=10s"))
-		}
-	}()
+	defer s.logWorkloads()
 	s.advised, s.moment = nil, role
 	if strings.HasPrefix(role, "move-") && s.w.workers(s.t) > 0 {
 		s.toggleWorker(nil) // later steps expect the database on a control plane
@@ -55,9 +49,21 @@ func (s *soak) take(name string) {
 	if outage, _ := s.client.figures(began); step.harmless && outage >= maxOutage {
 		s.t.Errorf("no write has succeeded for %s", outage.Round(time.Second))
 	}
-	s.expectClosed(s.gate, s.controlPlanes()...)
+	s.expectClosed(s.stranger, s.controlPlanes()...)
+	if s.rented {
+		s.expectNoPlainText()
+		s.client.setAddresses(addressesOf(s.controlPlanes())) // as the administrator would change the records
+	}
 	if !step.changesMachines {
 		expectSame(s.t)
+	}
+}
+
+func (s *soak) logWorkloads() {
+	if s.t.Failed() {
+		logf(s.t, "%s\n%s", s.slipway("why", "cluster/prod"), s.w.kubectl("", "get", "nodes,pods,services", "-A", "-o", "wide", "--request-timeout=10s"))
+		logf(s.t, "%s\n%s\n%s", s.kubectl("", "get", "volumetasks", "--request-timeout=10s"), s.w.kubectl("", "get", "pv,pvc,jobs", "--request-timeout=10s"),
+			s.w.kubectl("", "events", "--request-timeout=10s"))
 	}
 }
 
@@ -137,9 +143,13 @@ func (s *soak) cure(lines []string) {
 	logf(s.t, "$ %s\n%s", cure, s.mustShell("exec 2>&1; "+cure))
 }
 
-func (s *soak) expectRecovery() {
+func (s *soak) awaitWhole() {
 	began := time.Now()
 	s.followAdvice("the application and the cluster work", func() string { return s.damage(began) })
+}
+
+func (s *soak) expectRecovery() {
+	s.awaitWhole()
 	s.poll(reportTimeout, "every acknowledged row exists", s.client.missingRows)
 	s.poll(reportTimeout, "the policy keeps other Pods from the database", func() string {
 		if answer := s.client.sql(s.hostAs("first").Address+edgePort, "select 1"); !strings.Contains(answer, "timeout expired") {

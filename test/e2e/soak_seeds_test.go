@@ -28,10 +28,13 @@ var pinnedSeeds = map[uint64]string{
 	109: "volume-folder power-during@restore-Copying loss-during@stop-Finishing",
 	110: "kill-during@move-Held volume-freeze",
 	123: "settings-pruned",
+	228: "silence@db wireguard-device@last dead-webhook pod-routes@db kill-containerd@db volume-freeze firewall-reload management-off manifest@last " +
+		"maintain@first",
+	234: "api-table@last api-name@db no-load-balancer kill-kube-proxy@first no-dns-pods management-off power-cut stop-kubelet@db settings-pruned volume-drill",
 }
 
 // pinnedBlocks are checksums of the steps of all seeds, by the first seed of their block.
-var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a", 61: "837881d6254839ec", 121: "fecdf9613fb5df7a"}
+var pinnedBlocks = map[uint64]string{1: "0a0a38115b05b32a", 61: "837881d6254839ec", 121: "fecdf9613fb5df7a", 181: "c3c75d2f8f2bf7f2"}
 
 func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
 	t.Helper()
@@ -125,7 +128,8 @@ func TestSeedsIgnoreNewRows(t *testing.T) {
 			t.Errorf("seed %d is in no block, but draws %v", seed, names)
 		}
 	}
-	if drawn := countRows(t, grown, seedsFrom(next, seedsPerRound)...); len(drawn) != len(grown.rows()) {
+	fitting := slices.DeleteFunc(grown.rows(), func(row soakStep) bool { return !row.fits(next) })
+	if drawn := countRows(t, grown, seedsFrom(next, seedsPerRound)...); len(drawn) != len(fitting) {
 		t.Errorf("the first round of the new block draws only %v", slices.Sorted(maps.Keys(drawn)))
 	}
 }
@@ -138,7 +142,7 @@ func TestSeedsDrawEveryStep(t *testing.T) {
 			if row.since != 0 && row.since%seedsPerBlock != 1 {
 				t.Fatalf("%s has since: %d, which is not the first seed of a block of %d", row.name, row.since, seedsPerBlock)
 			}
-			if row.since <= first && drawn[row.name] != 1 {
+			if count := drawn[row.name]; count > 1 || row.fits(first) != (count == 1) {
 				t.Errorf("the round from seed %d on draws %s %d times", first, row.name, drawn[row.name])
 			}
 		}
@@ -153,5 +157,20 @@ func TestSeedsOfShardsDrawEveryRow(t *testing.T) {
 			seeds := slices.DeleteFunc(seedsFrom(1, table.lastSeed()), func(seed uint64) bool { return countRows(t, table, seed)[row.name] == 0 })
 			t.Errorf("no seed of test/checks.yaml draws %s; add a shard for one of %v", row.name, seeds)
 		}
+	}
+}
+
+func TestSeedsChooseTheirNetwork(t *testing.T) {
+	table := soakRows()
+	for _, seed := range seedsFrom(1, table.lastSeed()) {
+		if rented, err := table.isRented(seed, mustDraw(t, table, seed)); err != nil || rented != (seed >= 181 && seed <= 240) {
+			t.Errorf("seed %d uses rented hosts: %t, %v", seed, rented, err)
+		}
+	}
+	if rented, err := table.isRented(1, []string{"worker", "silence@db"}); !rented || err != nil {
+		t.Errorf("a row of rented hosts does not get them: %v", err)
+	}
+	if _, err := table.isRented(1, []string{"jump-host", "silence@db"}); err == nil {
+		t.Error("rows of both networks are accepted together")
 	}
 }

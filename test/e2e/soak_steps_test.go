@@ -21,7 +21,9 @@ type soakStep struct {
 	moments []string
 	// since is the first seed that may draw the row. A new row begins a new block, so that all existing seeds keep their steps.
 	since uint64
-	do    soakAction
+	// only is set if the row does not fit both networks.
+	only soakNetwork
+	do   soakAction
 	// cause is a pattern for the findings of slipway why, in which HOST is the host or its Machine. Operations have none.
 	cause string
 	// end is the work of hands, such as switching a server on. Other faults heal, or the commands of slipway why cure them.
@@ -29,6 +31,46 @@ type soakStep struct {
 	// The application must serve during this step: on any host, or on the hosts without the database.
 	harmless, harmlessElsewhere bool
 	changesMachines             bool
+}
+
+// soakNetwork is a kind of hosts with its example of a cluster.
+type soakNetwork string
+
+const (
+	privateSite   soakNetwork = "a private site"
+	rentedServers soakNetwork = "rented servers"
+	// firstRentedSeed begins the block of seeds that use rented servers.
+	firstRentedSeed = 181
+)
+
+func networkOf(seed uint64) soakNetwork {
+	if seed >= firstRentedSeed && seed < firstRentedSeed+seedsPerBlock {
+		return rentedServers
+	}
+	return privateSite
+}
+
+// fits reports whether a seed may draw the row.
+func (step soakStep) fits(seed uint64) bool {
+	return step.since <= seed && (step.only == "" || step.only == networkOf(seed))
+}
+
+func (step soakStep) onlyOn(network soakNetwork) soakStep {
+	step.only = network
+	return step
+}
+
+// isRented lets named steps choose the network before the seed does.
+func (table soakTable) isRented(seed uint64, names []string) (bool, error) {
+	needs := map[soakNetwork]string{}
+	for _, name := range names {
+		row, _, _ := table.find(name) // choose has found it
+		needs[row.only] = name
+	}
+	if needs[privateSite] != "" && needs[rentedServers] != "" {
+		return false, fmt.Errorf("%s needs %s, and %s needs %s; run them apart", needs[privateSite], privateSite, needs[rentedServers], rentedServers)
+	}
+	return needs[rentedServers] != "" || needs[privateSite] == "" && networkOf(seed) == rentedServers, nil
 }
 
 // soakRoles are the control plane with the database, and the oldest and the newest of the others.

@@ -179,8 +179,7 @@ func (task *soakTask) awaitEnd() (succeeded bool) {
 
 // expectRows excuses rows only if a restore has switched to its folder.
 func (task *soakTask) expectRows() {
-	began := time.Now()
-	task.followAdvice("the application and the cluster work", func() string { return task.damage(began) })
+	task.awaitWhole()
 	if _, folder := task.w.placeOf(task.t, shopClaim); !task.saved.IsZero() && folder != task.folder {
 		pod := &corev1.Pod{}
 		task.must(task.w.api.Get(task.t.Context(), keyOf("db-0"), pod))

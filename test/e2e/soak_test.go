@@ -47,6 +47,11 @@ type soak struct {
 	moment string
 	// advised are the cures that the running step has taken from slipway why.
 	advised []string
+	// stranger is a host that is no node.
+	stranger *testhosts.Host
+	// rented is true for the cluster of examples/rented.yaml. Then capture watches the router of its hosts.
+	rented  bool
+	capture *testhosts.Capture
 }
 
 // TestSoak takes an application through operations and faults. docs/development/soak.md has its rules.
@@ -64,8 +69,15 @@ func TestSoak(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	rented, err := soakRows().isRented(seed, names)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rented && create != "file" {
+		t.Fatal("rented hosts get their cluster from a file; leave CREATE out")
+	}
 	t.Logf("replay all or a part with: make soak CREATE=%s SEED=%d STEPS='%s'", create, seed, strings.Join(names, " "))
-	s := startSoak(t, seed, create, names)
+	s := startSoak(t, seed, create, rented, names)
 	table := fmt.Sprintf("%-36s %8s %8s %8s  %s", "STEP", "OUTAGE", "FAILED", "TOOK", "ADVICE")
 	defer func() { t.Logf("outages:\n%s", table) }()
 	for _, name := range names {
@@ -81,11 +93,26 @@ func TestSoak(t *testing.T) {
 	s.stage("settled", s.w.testSettled)
 }
 
-func startSoak(t *testing.T, seed uint64, create string, steps []string) *soak {
-	// Slipway learns of the last two only when a step needs them, so the cluster has no spare.
-	pool, hosts := newPrivateSite(t, seed, 5)
-	s := &soak{hostCluster: hostCluster{hostPool: pool}, folder: t.TempDir()}
-	s.must(soakImage.Ensure(t.Context(), repoRoot))
+// startHosts returns five hosts. Slipway learns of the last two only when a step needs them, so the cluster has no spare.
+func (s *soak) startHosts(t *testing.T, seed uint64) (hosts []*testhosts.Host) {
+	if !s.rented {
+		s.hostPool, hosts = newPrivateSite(t, seed, 5)
+		s.stranger = s.gate
+		return hosts
+	}
+	hosts, s.stranger = rentedHosts(5), &testhosts.Host{Name: "stranger"}
+	for i, system := range testhosts.DrawSystems(seed, len(hosts)) {
+		hosts[i].System = system
+		t.Logf("%s has %s", hosts[i].Name, system)
+	}
+	s.hostPool = newRentedPool(t, append([]*testhosts.Host{s.stranger}, hosts...)...)
+	delete(s.hosts, s.stranger.Name)
+	return hosts
+}
+
+func startSoak(t *testing.T, seed uint64, create string, rented bool, steps []string) *soak {
+	s := &soak{folder: t.TempDir(), rented: rented}
+	hosts := s.startHosts(t, seed)
 	metrics := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	s.upFlags = []string{"--metrics-bind-address", metrics}
 	s.kill()
@@ -100,11 +127,7 @@ func startSoak(t *testing.T, seed uint64, create string, steps []string) *soak {
 	s.w = s.waitForCluster(keyOf("prod"), 3, 0)
 	s.scheduleBackups()
 	s.startPrometheus(metrics)
-	s.mustSlipway("image", "load", soakImage.String(), "--cluster", "prod")
-	s.publishChart()
-	s.databaseNode = s.controlPlanes()[1].Name
-	s.applyChart(nil)
-	s.client = startSoakClientWith(t, s.network.SecondVirtualIP(), s.network.Dial)
+	s.installApplication()
 	consistency := "Stop"
 	if seed >= firstFrozenSeed || len(soakRows().onlyNew(firstFrozenSeed, steps)) > 0 {
 		consistency = "Freeze"
@@ -116,6 +139,28 @@ func startSoak(t *testing.T, seed uint64, create string, steps []string) *soak {
 	return s
 }
 
+// installApplication also starts its client, which writes until the whole test ends.
+func (s *soak) installApplication() {
+	s.must(soakImage.Ensure(s.t.Context(), repoRoot))
+	s.mustSlipway("image", "load", soakImage.String(), "--cluster", "prod")
+	addresses := []string{s.network.SecondVirtualIP()}
+	if s.rented {
+		addresses = addressesOf(s.controlPlanes())
+		s.startMarkers()
+	}
+	s.publishChart()
+	s.databaseNode = s.controlPlanes()[1].Name
+	s.applyChart(nil)
+	s.client = startSoakClientWith(s.test, addresses, s.network.Dial)
+}
+
+func addressesOf(hosts []*testhosts.Host) (addresses []string) {
+	for _, host := range hosts {
+		addresses = append(addresses, host.Address)
+	}
+	return addresses
+}
+
 func (s *soak) scheduleBackups() {
 	recipient := strings.TrimSpace(s.mustShell("mkdir backups snapshots; touch snapshots/.slipway-snapshots; slipway backup key slipway.key"))
 	s.mustShell("slipway backup schedule $PWD/backups --every 24h --keep 14")
@@ -125,7 +170,7 @@ func (s *soak) scheduleBackups() {
 }
 
 func (s *soak) publishChart() {
-	chart, repository := testcharts.Chart{}, testcharts.Serve(s.t, testcharts.Options{})
+	chart, repository := testcharts.Chart{}, testcharts.Serve(s.test, testcharts.Options{})
 	for _, name := range []string{"Chart.yaml", "templates/db.yaml", "templates/web.yaml"} {
 		text, err := os.ReadFile(filepath.Join("testdata/soak", name))
 		s.must(err)
@@ -159,12 +204,12 @@ func (s *soak) mustShell(line string) string {
 }
 
 // controlPlanes returns their hosts in the order in which they joined.
-func (s *soak) controlPlanes() (hosts []*testhosts.Host) {
-	nodes := s.w.nodes(s.t)
+func (c hostCluster) controlPlanes() (hosts []*testhosts.Host) {
+	nodes := c.w.nodes(c.t)
 	slices.SortFunc(nodes, func(a, b corev1.Node) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for _, node := range nodes {
 		if isControlPlaneNode(node) {
-			hosts = append(hosts, s.hosts[node.Name])
+			hosts = append(hosts, c.hosts[node.Name])
 		}
 	}
 	return hosts

@@ -96,7 +96,7 @@ func (s shop) testDeadHost(t *testing.T, p *hostPool) {
   store: {s3: {endpoint: %q, bucket: %s, credentialsSecret: {name: s3}}}}`, bucket.Endpoint, bucket.Bucket))
 	p.mustKubectl("", "wait", "cluster/demo", "--for=condition=VolumeBackupsCurrent", "--timeout=5m")
 	s.expectRows(t)
-	saved := &soakClient{address: s.client.address, http: s.client.http, writes: s.client.since(time.Time{})}
+	saved := &soakClient{addresses: []string{s.client.address()}, http: s.client.http, writes: s.client.since(time.Time{})}
 	s.volume(t, "backup", shopClaim, "--verify-all")
 
 	key, folder := &corev1.Secret{}, t.TempDir()
@@ -106,7 +106,7 @@ func (s shop) testDeadHost(t *testing.T, p *hostPool) {
 	query := fmt.Sprintf("select count(*) from rows where id < %d", len(saved.writes))
 	count := p.run(nil, query, "docker", "run", "--rm", "--interactive", "--network=none",
 		"--user=65534", "--volume="+folder+"/data:/data", soakImage.String(), "/usr/lib/postgresql/15/bin/postgres", "--single", "-D", "/data/15", "postgres")
-	if want := s.client.sql(s.client.address, query); !strings.Contains(count.stdout, `"`+want+`"`) {
+	if want := s.client.sql(s.client.address(), query); !strings.Contains(count.stdout, `"`+want+`"`) {
 		t.Errorf("the stock restic does not restore %s rows: %s\n%s", want, stock, count)
 	}
 
