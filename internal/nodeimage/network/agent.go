@@ -40,6 +40,8 @@ type agent struct {
 	prober   *prober
 	policies *enforcer // nil if NetworkPolicies are ignored
 
+	encryption encryptor
+
 	waitingSince   time.Time       // start of the wait; zero if this node has a pod CIDR
 	waitingLogged  time.Time       // time of the last log entry about the wait
 	loggedProblems map[string]bool // current problems, which have been logged
@@ -101,7 +103,11 @@ func (a *agent) reconcile(now time.Time) error {
 		// If even this node is missing, the cluster was recreated or the node is being removed.
 		// Deleting all routes would disconnect pods that are still running.
 		a.logWaiting(now, fmt.Sprintf("no Node object is named %s: routes remain unchanged until it exists", a.self))
-		a.health.record(now, reconcileResult{})
+		var err error
+		if a.encryption.required() {
+			err = a.encryption.guard(node{}, nodes)
+		}
+		a.health.record(now, reconcileResult{Err: err})
 		return nil
 	}
 	if len(nodes[i].PodCIDRs) == 0 {
@@ -140,14 +146,15 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	if err != nil {
 		return err
 	}
-	tunnels := a.ensureTunnels(nodes, current)
+	encrypted := a.encryption.ensure(self, nodes, current, a.settings.MTU)
+	tunnels := a.ensureTunnels(encrypted.Plain, current)
 	if result.Tunnels = tunnels.Used; tunnels.Err != nil {
 		problems = append(problems, tunnels.Err.Error())
 	}
 	if current, err = currentRoutes(); err != nil { // ensureTunnels has tried routes, and may have replaced a device
 		return err
 	}
-	plan := planRoutes(a.self, nodes, current, tunnels.Routes...)
+	plan := planRoutes(a.self, nodes, current, slices.Concat(tunnels.Routes, encrypted.Routes)...)
 	result.Outage = cmp.Or(result.Outage, blockingRoute(a.self, nodes, current))
 	var refused error
 	for _, c := range plan.Changes {
@@ -161,16 +168,17 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 		result.RouteChanges++
 		a.log.Info("route changed", "change", c.String())
 	}
-	problems = slices.Concat(problems, plan.Problems, a.prober.problems(a.settings.Port))
+	problems = slices.Concat(problems, plan.Problems, encrypted.Problems, a.prober.problems(a.settings.Port))
 	a.logProblems(problems)
 	result.Problems = len(problems)
 	gate, unenforced := a.policies.status()
 	if len(self.PodCIDRs) > 0 {
-		if err := a.writeCNIConfiguration(self, tunnels.MTU, gate, result); err != nil {
+		// The gate of the policies opens after that of the encryption, so it serves both.
+		if err := a.writeCNIConfiguration(self, cmp.Or(encrypted.MTU, tunnels.MTU), cmp.Or(gate, encrypted.Gate), result); err != nil {
 			return errors.Join(err, refused)
 		}
 	}
-	return errors.Join(refused, unenforced)
+	return errors.Join(encrypted.Err, refused, unenforced)
 }
 
 // writeCNIConfiguration writes the CNI configuration of this node.

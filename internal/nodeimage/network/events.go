@@ -34,11 +34,11 @@ func watchDamage(ctx context.Context, damaged func()) error {
 		return m.Header.Type != unix.RTM_NEWADDR && (m.Header.Type != unix.RTM_NEWROUTE || len(m.Data) > protocol && m.Data[protocol] == unix.RTPROT_KERNEL)
 	}
 	ofRules := func(m netlink.Message) bool {
-		return bytes.Contains(m.Data, []byte(filterTable+"\x00")) || bytes.Contains(m.Data, []byte(tunnelTable+"\x00"))
+		return slices.ContainsFunc([]string{filterTable, tunnelTable, encryptionTable}, func(name string) bool { return bytes.Contains(m.Data, []byte(name+"\x00")) })
 	}
 	return errors.Join(
 		watchKernel(ctx, unix.NETLINK_ROUTE, ofRoutes, damaged, unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV4_NETCONF,
-			unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV6_ROUTE, unix.RTNLGRP_IPV6_NETCONF),
+			unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV6_ROUTE, unix.RTNLGRP_IPV6_NETCONF, unix.RTNLGRP_IPV4_RULE, unix.RTNLGRP_IPV6_RULE),
 		watchKernel(ctx, unix.NETLINK_NETFILTER, ofRules, damaged, unix.NFNLGRP_NFTABLES))
 }
 

@@ -5,7 +5,7 @@
 // the kernel's main table, the VXLAN devices slipway-vx4 and slipway-vx6, and the nftables tables
 // slipway-network, slipway-tunnel and slipway-policies. The reference CNI plugins connect the pods.
 // The agent restores lost rules and routes of these plugins and of kube-proxy, and is not ready while Services or DNS fail on its node.
-// It does not write to the API server or encrypt traffic.
+// With --encryption it owns the device slipway-wg, the table slipway-encryption and two routing rules, and writes one annotation of its Node.
 //
 // It needs the host's network, the capability NET_ADMIN, write access to the CNI configuration
 // directory, and a service account that can get, list and watch nodes. With --network-policies it also
@@ -50,6 +50,8 @@ type options struct {
 	enforce    bool
 	resultsDir string
 	runDir     string
+
+	encryption encryptionOptions
 }
 
 func main() {
@@ -77,6 +79,7 @@ func parseOptions(args []string, getenv func(string) string, out io.Writer) (opt
 	f.BoolVar(&o.enforce, "network-policies", false, "enforce NetworkPolicies; without it, the agent removes their rules")
 	f.StringVar(&o.resultsDir, "cni-results-dir", "/var/lib/cni/results", "directory in which the container runtime keeps the results of CNI plugins")
 	f.StringVar(&o.runDir, "run-dir", "/run/slipway-network", "directory that a reboot empties; it must have the same path on the node")
+	o.encryption.register(f)
 	f.BoolVar(&o.verbose, "verbose", false, "log each reconcile")
 	f.BoolVar(&showVersion, "version", false, "print the version and exit")
 	if err := f.Parse(args); err != nil {
@@ -139,16 +142,20 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go controller.RunWithContext(ctx)
+	a := &agent{
+		self: o.nodeName, confDir: o.confDir, resultsDir: o.resultsDir, log: log, health: status,
+		nodes:      func() ([]node, []string) { return parseNodes(store) },
+		encryption: encryptor{encryptionOptions: o.encryption, runDir: o.runDir, sizes: sizeProber{changed: trigger.send}},
+	}
+	if err := a.startEncryption(ctx, controller.HasSyncedChecker().Done()); err != nil {
+		return err
+	}
 	if !cache.WaitForCacheSync(ctx.Done(), controller.HasSynced) {
 		return nil // stopped before the API server responded
 	}
-	policies, err := startEnforcer(ctx, o, client, store, log, trigger.send)
-	if err != nil {
+	a.encryption.publish = startPublisher(ctx, client, log)
+	if a.policies, err = startEnforcer(ctx, o, client, store, log, trigger.send); err != nil {
 		return err
-	}
-	a := &agent{
-		self: o.nodeName, confDir: o.confDir, resultsDir: o.resultsDir, log: log, health: status, policies: policies,
-		nodes: func() ([]node, []string) { return parseNodes(store) },
 	}
 	return a.run(ctx, trigger)
 }

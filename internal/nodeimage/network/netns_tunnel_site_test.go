@@ -185,7 +185,7 @@ func (s *site) connected(a, b int, devices ...string) {
 	for i, device := range devices {
 		for from, to := range map[int]int{a: b, b: a} {
 			s.eventually(fmt.Sprintf("node %d reaches node %d by %s", from, to, device), func() error {
-				if got := s.sh(nodeOf(from), "ip route get %s", podAddressesOf(to)[i]); !strings.Contains(got, "dev "+device) {
+				if got := s.sh(nodeOf(from), "ip route get %s || true", podAddressesOf(to)[i]); !strings.Contains(got, "dev "+device) {
 					return fmt.Errorf("its route is %s", got)
 				}
 				return nil

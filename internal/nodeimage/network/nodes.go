@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/netip"
 	"reflect"
@@ -41,9 +42,13 @@ func trimNode(obj any) any {
 	if !ok {
 		return obj
 	}
+	var annotations map[string]string
+	if value, found := n.Annotations[publicationKey]; found {
+		annotations = map[string]string{publicationKey: value}
+	}
 	return &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{
-			Name: n.Name, UID: n.UID, ResourceVersion: n.ResourceVersion, CreationTimestamp: n.CreationTimestamp,
+			Name: n.Name, UID: n.UID, ResourceVersion: n.ResourceVersion, CreationTimestamp: n.CreationTimestamp, Annotations: annotations,
 		},
 		Spec:   corev1.NodeSpec{PodCIDR: n.Spec.PodCIDR, PodCIDRs: n.Spec.PodCIDRs},
 		Status: corev1.NodeStatus{Addresses: n.Status.Addresses},
@@ -63,6 +68,9 @@ func relevantFields(obj any) any {
 // parseNode parses a Node object. It omits invalid values and describes them in problems.
 func parseNode(n *corev1.Node) (out node, problems []string) {
 	out = node{Name: n.Name, UID: string(n.UID), Created: n.CreationTimestamp.Time}
+	if value, found := n.Annotations[publicationKey]; found && json.Unmarshal([]byte(value), &out.WireGuard) != nil {
+		out.WireGuard = publication{Problem: "invalid"} // its agent writes it again
+	}
 	cidrs := n.Spec.PodCIDRs
 	if len(cidrs) == 0 && n.Spec.PodCIDR != "" {
 		cidrs = []string{n.Spec.PodCIDR}

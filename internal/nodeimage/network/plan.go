@@ -28,6 +28,7 @@ type node struct {
 	Created   time.Time
 	PodCIDRs  []netip.Prefix // masked; Kubernetes allows at most one for each family
 	Addresses []netip.Addr   // addresses of type InternalIP, in their original order
+	WireGuard publication
 }
 
 // address returns the first InternalIP of the same IP family as prefix.
@@ -56,6 +57,7 @@ type route struct {
 	Kind     routeKind
 	Via      netip.Addr // valid only with kindVia
 	Link     int        // valid only with kindLink
+	MTU      int        // valid only with kindLink; 0 for that of the device
 	Metric   int
 	Protocol int
 }
@@ -136,7 +138,7 @@ func planRoutes(self string, nodes []node, current []route, tunnel ...route) rou
 		case !ok:
 			p.Changes = append(p.Changes, change{opAdd, r})
 		case have == r:
-		case have.Kind == kindVia && r.Kind == kindVia:
+		case have.Kind == r.Kind && (r.Kind == kindVia || r.Kind == kindLink):
 			p.Changes = append(p.Changes, change{opReplace, r})
 		default:
 			// In IPv6, the kernel cannot replace a gateway route by an unreachable route; it would add

@@ -75,22 +75,30 @@ func (p *prober) problems(port int) (problems []string) {
 func (p *prober) listen(own tunnelEnd) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// A new IPv6 address is not usable at once.
-	config := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error {
-		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.SOL_IP, unix.IP_FREEBIND, 1) })
-	}}
 	for _, address := range []netip.Addr{own.directAddress(), own.tunnelAddress()} {
 		if p.sockets[address] != nil {
 			continue
 		}
-		socket, err := config.ListenPacket(context.Background(), "udp", netip.AddrPortFrom(address, probePort).String())
+		socket, err := listenForProbes(address)
 		if err != nil {
-			return fmt.Errorf("listen for probes: %w", err)
+			return err
 		}
-		p.sockets[address] = socket.(*net.UDPConn)
+		p.sockets[address] = socket
 		go p.serve(p.sockets[address], address == own.tunnelAddress())
 	}
 	return nil
+}
+
+func listenForProbes(address netip.Addr) (*net.UDPConn, error) {
+	// A new IPv6 address is not usable at once.
+	config := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error {
+		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.SOL_IP, unix.IP_FREEBIND, 1) })
+	}}
+	socket, err := config.ListenPacket(context.Background(), "udp", netip.AddrPortFrom(address, probePort).String())
+	if err != nil {
+		return nil, fmt.Errorf("listen for probes: %w", err)
+	}
+	return socket.(*net.UDPConn), nil
 }
 
 func (p *prober) serve(socket *net.UDPConn, throughTunnel bool) {

@@ -28,7 +28,7 @@ func currentRoutes() ([]route, error) {
 			if dst, ok := prefixOf(r.Dst); ok {
 				found := route{Dst: dst, Kind: kindOf(r), Via: viaOf(r), Metric: r.Priority, Protocol: int(r.Protocol)}
 				if found.Kind == kindLink {
-					found.Link = r.LinkIndex
+					found.Link, found.MTU = r.LinkIndex, r.MTU
 				}
 				out = append(out, found)
 			}
@@ -104,6 +104,7 @@ func applyChange(c change) error {
 		r.Gw, r.Type = c.Route.Via.AsSlice(), unix.RTN_UNICAST
 	case kindLink:
 		r.LinkIndex, r.Scope = c.Route.Link, netlink.SCOPE_LINK
+		r.MTU, r.MTULock = c.Route.MTU, c.Route.MTU > 0 // IPv6 forwards by the MTU of a route only if it is locked
 	case kindUnreachable:
 		r.Type = unix.RTN_UNREACHABLE
 	}

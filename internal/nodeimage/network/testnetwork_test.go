@@ -45,6 +45,8 @@ func TestMain(m *testing.M) {
 		runServer(os.Getenv("SLIPWAY_TEST_ADDRESS"))
 	case "agent":
 		runAgentWithoutAPI()
+	case "encrypting agent":
+		runEncryptingAgent()
 	case "dial":
 		runClient(os.Getenv("SLIPWAY_TEST_ADDRESS"))
 	default:

@@ -97,7 +97,7 @@ func (a *agent) ensureTunnels(nodes []node, current []route) (state tunnelState)
 	known := map[pair]bool{}
 	for _, v6 := range []bool{false, true} {
 		own, others := tunnelEnds(a.self, nodes, v6)
-		if !own.Pods.IsValid() || a.settings.Mode == modeNever {
+		if !own.Pods.IsValid() || a.settings.Mode == modeNever || a.encryption.required() {
 			state.Err = errors.Join(state.Err, removeTunnel(v6))
 			continue
 		}

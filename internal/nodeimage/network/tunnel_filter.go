@@ -59,25 +59,30 @@ func tunnelChains(table *nftables.Table, own tunnelEnd, port int) []chainWithRul
 	}
 }
 
-// ensureTunnelFilter replaces the table in one transaction if it differs.
 func ensureTunnelFilter(own tunnelEnd, others []tunnelEnd, port int) error {
 	v6, addresses := own.Address.Is6(), []netip.Prefix{single(own.Address)}
 	for _, other := range others {
 		addresses = append(addresses, single(other.Address))
 	}
-	conn, table := &nftables.Conn{}, &nftables.Table{Name: tunnelTable, Family: family(v6)}
-	nodes, chains := mergedRanges(addresses, v6), tunnelChains(table, own, port)
+	table := &nftables.Table{Name: tunnelTable, Family: family(v6)}
 	// The last number is the version of the rules.
-	mark := userdata.AppendString(nil, userdata.TypeComment, fmt.Sprintf("slipway: tunnel of %s on port %d, 1", own.Pods, port))
+	comment := fmt.Sprintf("slipway: tunnel of %s on port %d, 1", own.Pods, port)
+	return ensureTable(table, tunnelChains(table, own, port), comment, nodesSet, mergedRanges(addresses, v6))
+}
+
+// ensureTable replaces a table with one set in one transaction if it differs. The comment identifies its rules.
+func ensureTable(table *nftables.Table, chains []chainWithRules, comment, set string, ranges []addressRange) error {
+	conn, v6 := &nftables.Conn{}, table.Family == nftables.TableFamilyIPv6
+	mark := userdata.AppendString(nil, userdata.TypeComment, comment)
 	differs := func(chain chainWithRules) bool {
 		rules, err := conn.GetRules(table, chain.Chain)
 		return err != nil || len(rules) != len(chain.rules) || !bytes.Equal(rules[0].UserData, mark)
 	}
-	if !slices.ContainsFunc(chains, differs) && setMatches(conn, rangeSet(table, nodesSet, v6), nodes) {
+	if !slices.ContainsFunc(chains, differs) && setMatches(conn, rangeSet(table, set, v6), ranges) {
 		return nil
 	}
 	conn.DelTable(conn.AddTable(table))
-	if _, err := addRangeSet(conn, conn.AddTable(table), nodesSet, v6, nodes); err != nil {
+	if _, err := addRangeSet(conn, conn.AddTable(table), set, v6, ranges); err != nil {
 		return err
 	}
 	for _, chain := range chains {
@@ -87,13 +92,17 @@ func ensureTunnelFilter(own tunnelEnd, others []tunnelEnd, port int) error {
 		}
 	}
 	if err := conn.Flush(); err != nil {
-		return fmt.Errorf("write nftables table %s: %w", tunnelTable, err)
+		return fmt.Errorf("write nftables table %s: %w", table.Name, err)
 	}
 	return nil
 }
 
 func removeTunnelFilter(v6 bool) error {
-	conn, table := &nftables.Conn{}, &nftables.Table{Name: tunnelTable, Family: family(v6)}
+	return removeTable(&nftables.Table{Name: tunnelTable, Family: family(v6)})
+}
+
+func removeTable(table *nftables.Table) error {
+	conn := &nftables.Conn{}
 	if exists, err := tableExists(conn, table); !exists {
 		return err
 	}
