@@ -23,7 +23,7 @@ import (
 const (
 	// NetworkRepository is the repository of the pod network's agent. Node images contain the image in
 	// their store; the engine needs it only for machines with other node images. Its tags are the
-	// version (v0.2.0) and the series (v0.2 and v0.1). Manifests use a series, which later node images also
+	// version (v0.3.0) and the series (v0.3, v0.2 and v0.1). Manifests use a series, which later node images also
 	// contain.
 	NetworkRepository = "slipway.dev/network"
 	// NetworkLabel is the label on node images with the version of the agent in their store.
@@ -46,9 +46,14 @@ func networkTags(source string) (version, series string, err error) {
 	return parts[0], parts[1], nil
 }
 
-// networkReferences returns the names of the agent's image. Clusters keep their manifest, so it also has the name of the first series.
+// networkReferences returns the names of the agent's image. Clusters keep their manifest, so it also has the names of all earlier series.
 func networkReferences(version, series string) []string {
-	return slices.Compact([]string{NetworkRepository + ":" + version, NetworkRepository + ":" + series, NetworkRepository + ":v0.1"})
+	references := []string{NetworkRepository + ":" + version}
+	all := []string{"v0.3", "v0.2", "v0.1"}
+	for _, tag := range slices.Compact(append([]string{series}, all[max(slices.Index(all, series), 0):]...)) {
+		references = append(references, NetworkRepository+":"+tag)
+	}
+	return references
 }
 
 // BuildNetwork returns the image of the pod network's agent and builds it if necessary. The image

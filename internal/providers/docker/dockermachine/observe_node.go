@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
@@ -95,8 +96,9 @@ func observeLoadBalancer(ctx context.Context, docker *containers.Client, snapsho
 // node images built by Slipway, inherited by containers, has the version that they include.
 func missingNetworkImage(ctx context.Context, docker *containers.Client, node containers.Machine, name string) (string, error) {
 	_, tag, _ := strings.Cut(name, ":")
-	included := node.Labels[containers.LabelNetwork] + "."
-	if strings.HasPrefix(included, tag+".") || tag == "v0.1" && strings.HasPrefix(included, "v0.2.") { // v0.2 has both tags
+	included := node.Labels[containers.LabelNetwork]
+	// An agent also has the tags of earlier series.
+	if strings.HasPrefix(included+".", tag+".") || strings.Count(tag, ".") == 1 && versions.IsOlder(tag+".0", included) {
 		return "", nil
 	}
 	image, err := docker.Image(ctx, name)
