@@ -14,16 +14,16 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// TestImage verifies that policies use the agent of this tree, by version or series, and that
+// TestImage verifies that encryption uses the agent of this tree, by version or series, and that
 // nodes never pull the image.
 func TestImage(t *testing.T) {
 	version, err := os.ReadFile("../../internal/nodeimage/network/version.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	repository, tag, _ := strings.Cut(PoliciesImage, ":")
+	repository, tag, _ := strings.Cut(EncryptionImage, ":")
 	if own := strings.TrimSpace(string(version)); repository != "slipway.dev/network" || tag == "" || !strings.HasPrefix(own+".", tag+".") {
-		t.Errorf("image is %s, want that of version %s", PoliciesImage, own)
+		t.Errorf("image is %s, want that of version %s", EncryptionImage, own)
 	}
 	if images := imageLine.FindAllString(Manifest(), -1); len(images) != 1 {
 		t.Errorf("got images %q, want one", images)
@@ -39,6 +39,10 @@ func TestPolicies(t *testing.T) {
 		WithoutPolicies(): "slipway.dev/network:v0.2 [] 128Mi [nodes] /etc/cni/net.d /etc/kubernetes/kubelet.conf",
 		WithPolicies(): "slipway.dev/network:v0.2 [--network-policies] 512Mi [namespaces pods] [networkpolicies] [nodes] " +
 			"/var/lib/cni/results /run/slipway-network /etc/cni/net.d /etc/kubernetes/kubelet.conf",
+		strings.TrimPrefix(WithEncryption("required", []string{"10.0.0.0/16", "fd00::/56"}, true), keysManifest+"---\n"): "slipway.dev/network:v0.3 " +
+			"[--network-policies --encryption=required --pod-ranges=10.0.0.0/16,fd00::/56] 512Mi [namespaces pods] [networkpolicies] [nodes] " +
+			"/run/slipway-network /run/wireguard /var/lib/cni/slipway-network /var/lib/cni/results /proc/sys/net:/run/sysctl-net /etc/cni/net.d " +
+			"/etc/kubernetes/kubelet.conf",
 	} {
 		var role rbacv1.ClusterRole
 		var set appsv1.DaemonSet

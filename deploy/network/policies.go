@@ -3,6 +3,7 @@
 package network
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -16,8 +17,12 @@ const (
 
 // WithPolicies returns the objects of Manifest with an agent that enforces NetworkPolicies.
 func WithPolicies() string {
-	return strings.NewReplacer(
-		"\nrules:\n", `
+	text := strings.Replace(policyNeeds.Replace(WithoutPolicies()), "\n        env:\n", "\n        args: ["+PoliciesFlag+"]\n        env:\n", 1)
+	return withMount(withMount(text, "run", "/run/slipway-network", ""), "cni-results", "/var/lib/cni/results", "          readOnly: true\n")
+}
+
+var policyNeeds = strings.NewReplacer(
+	"\nrules:\n", `
 rules:
 - apiGroups: [""]
   resources: [namespaces, pods]
@@ -26,29 +31,18 @@ rules:
   resources: [networkpolicies]
   verbs: [list, watch]
 `,
-		"\n        env:\n", "\n        args: ["+PoliciesFlag+"]\n        env:\n",
-		// While a policy exists, the agent caches the labels and addresses of all Pods.
-		"value: 96MiB", "value: 384MiB",
-		"memory: 128Mi", "memory: 512Mi",
-		"\n        volumeMounts:\n", `
-        volumeMounts:
-        - name: cni-results
-          mountPath: /var/lib/cni/results
-          readOnly: true
-        - name: run
-          mountPath: /run/slipway-network
-`,
-		"\n      volumes:\n", `
-      volumes:
-      - name: cni-results
-        hostPath:
-          path: /var/lib/cni/results
-          type: DirectoryOrCreate
-      - name: run
-        hostPath:
-          path: /run/slipway-network
-          type: DirectoryOrCreate
-`).Replace(WithoutPolicies())
+	// While a policy exists, the agent caches the labels and addresses of all Pods.
+	"value: 96MiB", "value: 384MiB",
+	"memory: 128Mi", "memory: 512Mi",
+)
+
+// withMount gives the agent a folder of the node at the same path, before its other mounts.
+func withMount(text, name, path, options string) string {
+	const mounts, volumes = "\n        volumeMounts:\n", "\n      volumes:\n"
+	return strings.NewReplacer(
+		mounts, fmt.Sprintf("%s        - name: %s\n          mountPath: %s\n%s", mounts, name, path, options),
+		volumes, fmt.Sprintf("%s      - name: %s\n        hostPath:\n          path: %s\n          type: DirectoryOrCreate\n", volumes, name, path),
+	).Replace(text)
 }
 
 // WithoutPolicies returns the objects that undo WithPolicies. Manifest cannot: on an older node its image is a program that

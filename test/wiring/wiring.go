@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -37,6 +38,7 @@ import (
 type Env struct {
 	*testing.T
 	Client client.WithWatch
+	Config *rest.Config
 	Engine *engine.Engine
 	// Workload is the way of the controllers to the workload cluster.
 	Workload *Relay
@@ -52,7 +54,7 @@ func New(t *testing.T, crds ...client.Object) *Env {
 	t.Helper()
 	server, scheme := servers.StartBare(t), runtime.NewScheme()
 	server.Install(t, crds...)
-	e := &Env{T: t, Workload: startRelay(t, server.Address()), mu: &sync.Mutex{}, planned: map[string]int64{}}
+	e := &Env{T: t, Config: server.Config(), Workload: startRelay(t, server.Address()), mu: &sync.Mutex{}, planned: map[string]int64{}}
 	e.Must(errors.Join(clientgoscheme.AddToScheme(scheme), clusterv1.AddToScheme(scheme), addonsv1.AddToScheme(scheme)))
 	var err error
 	e.Client, err = client.NewWithWatch(server.Config(), client.Options{Scheme: scheme})

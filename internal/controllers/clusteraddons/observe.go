@@ -54,6 +54,8 @@ type Found struct {
 	Serves bool
 	// RivalPort is the port of the user's metrics-server while the APIService still refers to Slipway's.
 	RivalPort int32
+	// Agents are read for Policies.
+	Agents Agents
 	// HasVolumes is read for storage that is not selected any more.
 	HasVolumes bool
 	// Stopped are the Deployments that are scaled to zero.
@@ -139,7 +141,11 @@ func (v survey) list(ctx context.Context, kind schema.GroupVersionKind, options 
 }
 
 func (v survey) find(ctx context.Context, name string) (found Found, err error) {
-	for _, kind := range kindsOf(name) {
+	kinds := kindsOf(name)
+	if name == addons.Policies && addons.ReportOf(v.cluster).Addons[addons.Encryption].State != "" {
+		kinds = slices.Concat(limitKinds, kinds) // removal is in reverse order
+	}
+	for _, kind := range kinds {
 		objects, listed := v.labelled[kind]
 		if !listed {
 			if objects, err = v.list(ctx, kind, client.HasLabels{addons.Label}); meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {

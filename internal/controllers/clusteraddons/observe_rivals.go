@@ -24,13 +24,17 @@ import (
 )
 
 func (v survey) inspectNetwork(ctx context.Context, found *Found) error {
-	err := v.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: addons.Network}, &appsv1.DaemonSet{})
+	set := &appsv1.DaemonSet{}
+	err := v.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: addons.Network}, set)
 	// A user with another network has also removed the other objects, or the label.
 	lost := len(found.Objects) > 0 && fixed.Labels(v.cluster)[hosts.NetworkLabel] == hosts.DefaultNetwork && !effective.Of(v.cluster).OwnNetwork.Or(true)
 	if apierrors.IsNotFound(err) && !lost {
 		found.Rival = "the cluster does not run Slipway's Pod network"
 	}
-	return client.IgnoreNotFound(err)
+	if client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	return v.inspectEncryption(ctx, set, found)
 }
 
 func (v survey) inspectStorage(ctx context.Context, found *Found) error {

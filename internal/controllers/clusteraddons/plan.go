@@ -49,8 +49,13 @@ func decide(s Snapshot) plan.Decision {
 	last, report := addons.ReportOf(s.Cluster), addons.Report{Request: addons.RequestOf(s.Cluster), Addons: map[string]addons.Entry{}}
 	var actions, refused, healing []plan.Action
 	recheck := settledRecheck
-	for _, name := range addons.All {
-		next := planAddon(s, name)
+	steps := map[string]step{}
+	steps[addons.Policies], steps[addons.Encryption] = planNetwork(s)
+	for _, name := range addons.Reported {
+		next, planned := steps[name]
+		if !planned {
+			next = planAddon(s, name)
+		}
 		if len(next.actions) > 0 {
 			next.entry = addons.Entry{State: addons.Changing}
 			if slices.ContainsFunc(next.actions, s.LastFailure.Of) {

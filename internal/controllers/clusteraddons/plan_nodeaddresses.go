@@ -132,7 +132,7 @@ func reservedPorts(s Snapshot, found NodeBalancing, known map[string]manifests.N
 		add("TCP", "the kubelet", node.Status.DaemonEndpoints.KubeletEndpoint.Port)
 	}
 	addRange("TCP", 10280, 10287, "moves of volumes")
-	add("UDP", "the Pod network", 8483, 10283, found.TunnelPort)
+	add("UDP", "the Pod network", 8483, 8484, 10283, found.TunnelPort)
 	for _, protocol := range []string{"TCP", "UDP"} { // after a change to MetalLB, an old rule may outlast the start of its speakers
 		add(protocol, "the add-on load-balancer", 7947)
 	}

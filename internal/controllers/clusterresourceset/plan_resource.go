@@ -124,6 +124,7 @@ func workloadWrites(s bindingState, r resource) (actions []plan.Action, unserved
 				unserved = append(unserved, kind)
 			}
 		case isNetwork && lookup.Addon == addons.Policies: // the plain manifest would take the rights that the agent needs for policies
+		case isNetwork && object.GetKind() == "DaemonSet" && object.GetName() == addons.Network && addons.StartsEncrypted(s.Cluster):
 		case reconciles(r.set), lookup.Yields:
 			if isNetwork { // the add-on may take the object over at any time
 				object = object.DeepCopy()

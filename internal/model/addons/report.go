@@ -50,7 +50,7 @@ type Report struct {
 
 // RequestOf returns the Request of a current report.
 func RequestOf(cluster metav1.Object) string {
-	selection := strings.Join(Selection(cluster), ",")
+	selection := strings.Join(Requested(cluster), ",")
 	if OnNodeAddresses(cluster) {
 		return selection + " " + NodeAspect
 	}
@@ -59,7 +59,8 @@ func RequestOf(cluster metav1.Object) string {
 
 // Managed reports whether Slipway has add-ons to install or to remove.
 func Managed(cluster metav1.Object) bool {
-	return cluster.GetAnnotations()[ReportAnnotation] != "" || effective.Of(cluster).Addons.Value != "" || Selected(cluster, Policies)
+	return cluster.GetAnnotations()[ReportAnnotation] != "" || effective.Of(cluster).Addons.Value != "" || Selected(cluster, Policies) ||
+		Selected(cluster, Encryption)
 }
 
 // ReportOf returns the report of a Cluster. Until the controller has answered its settings, all add-ons are Queued or Changing.
@@ -69,7 +70,7 @@ func ReportOf(cluster metav1.Object) Report {
 	}
 	stored := storedReport(cluster)
 	report := Report{Request: stored.Request, Addons: map[string]Entry{}}
-	for _, name := range All {
+	for _, name := range Reported {
 		switch entry, found := stored.Addons[name]; {
 		case found && (stored.Request == RequestOf(cluster) || entry.State == Queued):
 			report.Addons[name] = entry
@@ -98,7 +99,7 @@ func (r Report) Encode() string {
 
 // In returns the add-ons that have one of the states.
 func (r Report) In(states ...State) (names []string) {
-	for _, name := range All {
+	for _, name := range Reported {
 		if slices.Contains(states, r.Addons[name].State) {
 			names = append(names, name)
 		}

@@ -40,7 +40,7 @@ var (
 
 // FeatureOf returns the feature of machines that some add-ons need.
 func FeatureOf(names ...string) features.Feature {
-	if len(names) == 1 && names[0] == Policies {
+	if len(names) == 1 && (names[0] == Policies || names[0] == Encryption) {
 		return features.Network
 	}
 	return features.Addons
@@ -73,6 +73,9 @@ func Mistake(cluster metav1.Object, name string) error {
 func wish(settings *effective.Settings, name string) (bool, error) {
 	if name == Policies {
 		return settings.NetworkPolicies.Or(false), settings.NetworkPolicies.Err
+	}
+	if name == Encryption {
+		return settings.Encrypt.Value, nil
 	}
 	return settings.Addons.Value.Has(name), settings.Addons.Err
 }

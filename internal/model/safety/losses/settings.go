@@ -15,7 +15,7 @@ import (
 
 // OfSettings returns the losses by new annotations of a Cluster. It calls services only if addresses may be lost.
 func OfSettings(before, after metav1.Object, services func() ([]corev1.Service, error)) (list []plan.Loss) {
-	for _, name := range addons.Selection(before) {
+	for _, name := range addons.Requested(before) {
 		if loss := OfAddon(after, name); !addons.Selected(after, name) && Allowed(loss) {
 			list = append(list, loss)
 		}
