@@ -28,7 +28,8 @@ var minKernel = version.MajorMinor(5, 4)
 // optionalModules maps the modules without which some clusters work to their users.
 var optionalModules = map[string]string{
 	"br_netfilter": "Pod networks with a bridge", "vxlan": "Pods in several subnets or in a cloud",
-	"nft_ct": "clusters with NetworkPolicies", "nft_fib_inet": "clusters with NetworkPolicies", "nf_conntrack_netlink": "clusters with NetworkPolicies",
+	wireGuardModule: "clusters with network.encrypt",
+	"nft_ct":        "clusters with NetworkPolicies", "nft_fib_inet": "clusters with NetworkPolicies", "nf_conntrack_netlink": "clusters with NetworkPolicies",
 }
 
 // findings collects the results of checks. Messages have no figures that change all the time, because each change is a write.
@@ -221,8 +222,12 @@ func (f *findings) checkKernel(facts Facts) {
 		return
 	}
 	for _, name := range facts.MissingModules {
-		f.warn(hostsv1.CheckKernel, fmt.Sprintf("the kernel cannot load %s, which %s need", name, optionalModules[name]), install)
+		f.warn(hostsv1.CheckKernel, cannotLoad(name), install)
 	}
+}
+
+func cannotLoad(module string) string {
+	return fmt.Sprintf("the kernel cannot load %s, which %s need", module, optionalModules[module])
 }
 
 func (f *findings) checkFolders(facts Facts) {

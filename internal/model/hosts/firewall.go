@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
@@ -20,6 +21,11 @@ import (
 // ClosesPorts reports whether only the nodes of a Cluster may reach its internal ports.
 func ClosesPorts(cluster *clusterv1.Cluster) bool {
 	return effective.Of(cluster).CloseInternalPorts.Value
+}
+
+// NeedsRules reports whether also the Hosts without a firewall get rules.
+func NeedsRules(cluster *clusterv1.Cluster) bool {
+	return ClosesPorts(cluster) || addons.Encrypts(cluster)
 }
 
 // MayOpen reports whether Slipway may write to the firewall of a Host.
@@ -43,7 +49,7 @@ func NotAdmitting(cluster *clusterv1.Cluster, own *hostsv1.Host, all []hostsv1.H
 	lacks := func(host *hostsv1.Host) bool {
 		return !slices.Contains(host.Status.AdmittedNodes, NodeAddress(own.Status.System).Addr().String())
 	}
-	if (ClosesPorts(cluster) || own.Status.System.Firewall != "" && MayOpen(own)) && lacks(own) {
+	if (NeedsRules(cluster) || own.Status.System.Firewall != "" && MayOpen(own)) && lacks(own) {
 		return own.Name
 	}
 	for _, host := range Serving(all, cluster.Name) {

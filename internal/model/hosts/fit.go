@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
@@ -42,6 +43,8 @@ type Need struct {
 	network, endpoint netip.Addr
 	// defaultNetwork is true with Slipway's Pod network, and oneNetwork if its agents may lack the tunnel.
 	defaultNetwork, oneNetwork bool
+	// encrypts is true if its Pod network needs WireGuard.
+	encrypts bool
 	// holders is the desired number of control planes with a virtual IP.
 	holders int
 }
@@ -50,9 +53,10 @@ type Need struct {
 func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
 	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), fixed.Labels(cluster)[NetworkLabel] == DefaultNetwork
-	need.site = infrastructure.Site
+	need.site, need.encrypts = infrastructure.Site, addons.Encrypts(cluster)
 	// The manifest with policies names a series of agents that all have the tunnel. They stay when policies are disabled.
-	need.oneNetwork = need.defaultNetwork && !effective.Of(cluster).NetworkPolicies.IsSet() && !keys.Switch(cluster, SubnetsAnnotation, false)
+	need.oneNetwork = need.defaultNetwork && !effective.Of(cluster).NetworkPolicies.IsSet() && !keys.Switch(cluster, SubnetsAnnotation, false) &&
+		(!need.encrypts || addons.ReportOf(cluster).Addons[addons.Encryption].State == addons.Lacking)
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
 	if infrastructure.EndpointType == hostsv1.EndpointHost {
 		need.EndpointHost = Endpoint(cluster, infrastructure).Host
@@ -148,6 +152,8 @@ func (n Need) Mismatch(host *hostsv1.Host) string {
 		return fmt.Sprintf("with less than %s of storage", least.Storage)
 	case n.ControlPlane && !slices.Contains(host.Spec.IgnoreChecks, hostsv1.CheckSize) && tooSmallForControlPlane(system) != "":
 		return "with " + tooSmallForControlPlane(system)
+	case n.encrypts && slices.ContainsFunc(host.Status.Findings, IsAboutWireGuard):
+		return withoutWireGuard
 	}
 	return n.networkMismatch(host)
 }

@@ -156,6 +156,9 @@ func (n Need) commonNetwork(all []hostsv1.Host, counts func(*hostsv1.Host) bool)
 // Recheck returns why the network of a Host that was just claimed does not fit, in words that follow its name; empty if it does. Its
 // routes may be newer than its status, and another machine may have chosen another network at the same time.
 func (n Need) Recheck(host hostsv1.Host, facts Facts, all []hostsv1.Host) string {
+	if n.encrypts && slices.Contains(facts.MissingModules, wireGuardModule) {
+		return withoutWireGuard
+	}
 	host.Status.System = facts.System
 	return n.withNodes(all, host.Name).networkMismatch(&host)
 }

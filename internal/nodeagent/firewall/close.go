@@ -61,7 +61,7 @@ func closingRules(f protocol.Firewall) (rules [][]expr.Any) {
 	source := append(is(expr.MetaKeyNFPROTO, unix.NFPROTO_IPV4), &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 12, Len: 4})
 	add(expr.VerdictAccept, is(expr.MetaKeyIIFNAME, 'l', 'o', 0))
 	add(expr.VerdictAccept, source, match{&expr.Lookup{SourceRegister: 1, SetName: "nodes"}})
-	for _, p := range protocol.InternalPorts {
+	for _, p := range f.Ports() {
 		port := append(is(expr.MetaKeyL4PROTO, map[string]byte{"tcp": unix.IPPROTO_TCP, "udp": unix.IPPROTO_UDP}[p.Protocol]),
 			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
 			&expr.Range{Register: 1, FromData: binary.BigEndian.AppendUint16(nil, p.First), ToData: binary.BigEndian.AppendUint16(nil, p.Last)})

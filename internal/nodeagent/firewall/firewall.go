@@ -47,6 +47,8 @@ func Run(n *node.Node, command string, input io.Reader) {
 		n.Locked(protocol.FirewallFolder, patience, func() { apply(n, rules) })
 	case "keep":
 		go repeat(n, time.Second, func(n *node.Node) { closePorts(n, stored(n).Firewall) }) // it must not wait for ufw
+		go repeat(n, time.Second, func(n *node.Node) { holdPlainText(n, stored(n).Firewall) })
+		loadWireGuard(n)
 		repeat(n, 5*time.Second, keepOpen)
 	case "remove":
 		n.Locked(protocol.FirewallFolder, patience, func() { remove(n) })
@@ -82,6 +84,7 @@ func apply(n *node.Node, rules protocol.Firewall) {
 		n.Systemctl("daemon-reload")
 	}
 	closePorts(n, rules)
+	holdPlainText(n, rules)
 	// The service may be an earlier agent. The lock keeps it from being in the middle of a change.
 	n.Aside().Systemctl("restart", "--no-block", protocol.FirewallUnit)
 	open(n)
@@ -133,6 +136,7 @@ func remove(n *node.Node) {
 	}
 	removePolicies(n)
 	closePorts(n, protocol.Firewall{})
+	holdPlainText(n, protocol.Firewall{})
 	n.Remove(unitLink, unitFile)
 	n.Systemctl("daemon-reload")
 	n.SyncFileSystem("/etc")

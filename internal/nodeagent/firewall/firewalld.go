@@ -39,7 +39,7 @@ func firewalldRules(f protocol.Firewall) map[string][]string {
 	if f.API != 0 {
 		add(toHost, `port port="%d" protocol="tcp"`, f.API)
 	}
-	for _, p := range protocol.InternalPorts {
+	for _, p := range f.Ports() {
 		for _, address := range f.Nodes {
 			add(toHost, from+" port port=%q protocol=%q", address, p.Text("-"), p.Protocol)
 		}

@@ -25,7 +25,7 @@ func ufwHasRules(n *node.Node) bool {
 
 // ufwRules has the words of "ufw show added".
 func ufwRules(f protocol.Firewall) (rules []string) {
-	ports := slices.Clone(protocol.InternalPorts)
+	ports := f.Ports()
 	if f.API != 0 {
 		// The cluster keeps its own way to the API if the administrator denies that to others.
 		ports, rules = append(ports, protocol.Ports{Protocol: "tcp", First: f.API, Last: f.API, ForPods: true}), []string{fmt.Sprintf("allow %d/tcp", f.API)}

@@ -28,7 +28,7 @@ const privateNamespaces = "mount -t tmpfs tmpfs /run; ip link set lo up\n"
 
 const (
 	hostBefore = privateNamespaces + `ip link add eth0 type veth peer name eth1; ip addr add 192.0.2.1/24 dev eth0; ip link set eth0 up
-ip route add 198.51.100.0/24 via 192.0.2.9 proto 83
+ip route add 198.51.100.0/24 via 192.0.2.9 proto 83; ip rule add priority 83 to 10.1.0.0/16 lookup 7
 iptables-nft -A INPUT -p tcp --dport 22 -j ACCEPT; iptables-nft -N KUBE-MINE; iptables-nft -A INPUT -j KUBE-MINE
 nft 'add table inet firewall; add chain inet firewall in { type filter hook input priority 0; }
   add rule inet firewall in tcp dport vmap { 22: accept, 23: drop }'
@@ -37,6 +37,8 @@ echo 1 > /proc/sys/net/ipv4/conf/eth1/forwarding; echo 0 > /proc/sys/net/ipv4/co
 	kubernetesAdds = `echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet
 ip netns add cni-1; ip link add veth0123abcd type veth peer name eth0 netns cni-1; ip link set veth0123abcd up; ip route add 10.1.0.2 dev veth0123abcd
 ip link add cni0 type bridge; ip link add slipway-vx4 type vxlan id 83 dstport 8483; nft 'add table ip slipway-tunnel; add table inet slipway-policies'
+ip rule add priority 83 to 10.1.0.0/16 lookup main suppress_prefixlength 15 protocol 83; nft add table ip slipway-encryption
+ip rule add priority 84 to 10.1.0.0/16 unreachable protocol 83; ip -6 rule add priority 84 to fd00::/56 unreachable protocol 83
 ip route add 10.1.1.0/24 via 192.0.2.2 proto 83; ip route add unreachable 10.1.0.0/24 proto 83 metric 9; ip route add unreachable fd00::/64 proto 83
 iptables-nft -N KUBE-FORWARD; iptables-nft -I FORWARD -m comment --comment kubernetes -j KUBE-FORWARD; iptables-nft -I INPUT -g KUBE-FORWARD
 iptables-nft -N cali-FORWARD; iptables-nft -A FORWARD -m comment --comment cali:abc -m mark --mark 1 -j ACCEPT
@@ -52,7 +54,7 @@ ip netns add lxd; ip link add veth89abcdef address 02:00:00:00:00:01 type veth p
 	administratorRemoves = `iptables-nft -D INPUT -p tcp --dport 80 -j ACCEPT; iptables-nft -X MINE; nft delete chain ip raw OUTPUT; nft delete table ip raw
 nft delete table ip mine; ip route del 203.0.113.0/24; ip link del veth89abcdef`
 
-	showNetwork = `nft --stateless list ruleset; ip route show table all; ip -brief address; grep -r . /proc/sys/net/ipv4/conf`
+	showNetwork = `nft --stateless list ruleset; ip route show table all; ip rule; ip -6 rule; ip -brief address; grep -r . /proc/sys/net/ipv4/conf`
 )
 
 func TestNetnsCleanKeepsTheAdministratorsNetwork(t *testing.T) {

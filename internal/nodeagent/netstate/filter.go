@@ -14,7 +14,7 @@ import (
 
 var (
 	// kubernetesTable matches the tables of programs that use nftables directly.
-	kubernetesTable = regexp.MustCompile(`^(kube-proxy|kube-network-policies|slipway-(network|tunnel|policies)|cni_hostport|cni_plugins_masquerade|` +
+	kubernetesTable = regexp.MustCompile(`^(kube-proxy|kube-network-policies|slipway-(network|tunnel|encryption|policies)|cni_hostport|cni_plugins_masquerade|` +
 		`flannel-ipv[46]|calico|kindnet-.*)$`)
 	// kubernetesChain matches the chains of programs that use iptables-nft, which shares its tables with the administrator.
 	kubernetesChain = regexp.MustCompile(`^(KUBE-|CNI-|FLANNEL-|cali-|(OLD_)?CILIUM_|ANTREA-|WEAVE)`)

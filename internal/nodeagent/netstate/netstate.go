@@ -54,7 +54,7 @@ func Take() (Record, error) {
 
 // Restore removes Kubernetes' additions. podNamespaces are the files of the Pods' network namespaces.
 func (r Record) Restore(podNamespaces []string) error {
-	return errors.Join(r.removeLinks(podNamespaces), r.removeRoutes(), removeTunnelAddress(), r.removeFilter())
+	return errors.Join(r.removeLinks(podNamespaces), removeWireGuard(), r.removeRoutes(), removeRoutingRules(), removeTunnelAddress(), r.removeFilter())
 }
 
 // removeLinks also removes the routes and addresses of the interfaces.

@@ -3,9 +3,11 @@
 package protocol
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"net/netip"
+	"slices"
 )
 
 const (
@@ -24,11 +26,25 @@ type Firewall struct {
 	API uint16
 	// Open adds rules to ufw or firewalld. Close drops the packets of others in a table of its own.
 	Open, Close bool
+	// Encrypt adds the ports of an encrypted Pod network, and keeps packets for Pods from the default route.
+	Encrypt bool `json:",omitempty"`
 }
 
-// Digest identifies the rules.
+// Digest identifies the rules. Encrypt shows only in the ports, so that the digests of other clusters are those of earlier versions.
 func (f Firewall) Digest() string {
-	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, f, InternalPorts)))
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "{%v %v %v %v %v} %v", f.Nodes, f.Pods, f.API, f.Open, f.Close, f.Ports())))
+}
+
+// Ports returns the internal ports of the cluster, in the order in which ufw prints them.
+func (f Firewall) Ports() []Ports {
+	ports := slices.Clone(InternalPorts)
+	if f.Encrypt {
+		ports = append(ports, EncryptionPorts...)
+		slices.SortFunc(ports, func(a, b Ports) int {
+			return cmp.Or(cmp.Compare(a.Protocol, b.Protocol), cmp.Compare(a.First, b.First))
+		})
+	}
+	return ports
 }
 
 // Ports is a range of ports that the nodes of a cluster need among themselves.
@@ -47,6 +63,13 @@ var InternalPorts = []Ports{
 	{"udp", 7947, 7947, false},
 	{"udp", 8483, 8483, false},  // the tunnel
 	{"udp", 10283, 10283, true}, // its probes
+}
+
+// EncryptionPorts are internal too in a cluster that encrypts. Its hosts usually have public addresses, so they include the harmless ones.
+var EncryptionPorts = []Ports{
+	{"tcp", 10256, 10256, true},  // the health of kube-proxy
+	{"tcp", 17473, 17473, false}, // the health of MetalLB's speaker
+	{"udp", 8484, 8484, false},   // WireGuard
 }
 
 // Text joins the ends of the range.

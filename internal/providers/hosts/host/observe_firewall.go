@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
@@ -27,7 +28,7 @@ func observeCluster(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 		return client.IgnoreNotFound(err)
 	}
 	s.Cluster = cluster
-	if len(s.Host.Status.AdmittedNodes) == 0 && !hosts.ClosesPorts(cluster) || reader.Workloads() == nil || cluster.DeletionTimestamp != nil ||
+	if len(s.Host.Status.AdmittedNodes) == 0 && !hosts.NeedsRules(cluster) || reader.Workloads() == nil || cluster.DeletionTimestamp != nil ||
 		!ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
 		return nil
 	}
@@ -56,7 +57,7 @@ func firewallInputs() []engine.Input {
 		}).WhenChanged(func(object client.Object) string {
 			cluster := object.(*clusterv1.Cluster)
 			paused, _ := lifecycle.Paused(cluster, cluster)
-			return fmt.Sprint(cluster.Generation, paused, hosts.ClosesPorts(cluster))
+			return fmt.Sprint(cluster.Generation, paused, hosts.ClosesPorts(cluster), addons.Encrypts(cluster))
 		}),
 		engine.WatchesWorkloadNodes(func(ctx context.Context, reader engine.Reader, event engine.WorkloadEvent) []engine.Key {
 			return ofCluster(ctx, reader, event.Cluster, false)

@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
@@ -27,6 +28,8 @@ func rulesAreDue(s Snapshot) bool {
 		return false
 	case facts.Admitted != nil:
 		return facts.RulesDigest != rules(s).Digest()
+	case addons.Encrypts(s.Cluster):
+		return true
 	case facts.Joined:
 		return hosts.ClosesPorts(s.Cluster) && (s.Nodes != nil || facts.System.Firewall != "")
 	}
@@ -37,6 +40,7 @@ func rulesAreDue(s Snapshot) bool {
 func rules(s Snapshot) protocol.Firewall {
 	facts := s.Inspection.Facts
 	wanted := protocol.Firewall{Pods: hosts.PodRanges(s.Cluster), Open: hosts.MayOpen(s.Host), Close: hosts.ClosesPorts(s.Cluster)}
+	wanted.Encrypt = addons.Encrypts(s.Cluster)
 	if _, controlPlane := s.Machine.Labels[clusterv1.MachineControlPlaneLabel]; controlPlane {
 		wanted.API = uint16(hosts.APIServerPort(s.Cluster))
 	}

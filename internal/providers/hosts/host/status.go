@@ -4,11 +4,13 @@ package host
 
 import (
 	"cmp"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -45,7 +47,11 @@ func findings(s Snapshot) []hostsv1.Finding {
 		return claimError("the node of HostMachine "+claim.Machine+" was stopped by a release that this Host does not know, as after a restore",
 			"delete its Machine to replace it")
 	case claim.Phase == hostsv1.ClaimActive:
-		return append(hosts.CheckInUse(s.Host, facts), trafficFindings(s)...)
+		found := append(hosts.CheckInUse(s.Host, facts), trafficFindings(s)...)
+		if s.Cluster == nil || !addons.Encrypts(s.Cluster) {
+			return slices.DeleteFunc(found, hosts.IsAboutWireGuard)
+		}
+		return found
 	}
 	return nil
 }

@@ -138,6 +138,21 @@ var inspections = map[string]struct {
 nf_conntrack) echo "install /sbin/modprobe --ignore-install $3" ;; *) echo "insmod $3.ko" ;; esac; }`,
 		want: func(f *hosts.Facts) { f.MissingModules = []string{"overlay", "nft_compat", "vxlan"} },
 	},
+	"no WireGuard": {
+		files:    files{"proc/modules": "a"},
+		preamble: `modprobe() { [ "$3" != wireguard ]; }`,
+		want:     func(f *hosts.Facts) { f.MissingModules = []string{"wireguard"} },
+	},
+	"no WireGuard in a container": {
+		files:    files{"proc/self/a": "a"},
+		preamble: `unshare() { echo "Error: Unknown device type." >&2; }`,
+		want:     func(f *hosts.Facts) { f.MissingModules = []string{"wireguard"} },
+	},
+	"wireguard-go": {
+		files:    files{"proc/modules": "a", "run/wireguard/slipway-wg.sock": "a"},
+		preamble: `modprobe() { [ "$3" != wireguard ]; }`,
+		want:     func(*hosts.Facts) {},
+	},
 	"routes of a VPN": {
 		files: files{"proc/net/route": routeHead + defaultRoute + directRoutes +
 			"tun0 0000F40A 0100000A 3 0 0 0 0000FFFF\ntun0 00000000 0100000A 3 0 0 0 00000080\n"},

@@ -39,13 +39,18 @@ done
 `
 
 // moduleTrial lets modprobe resolve the modules of containerd, the Pod network and kube-proxy. It loads none, because br_netfilter would change
-// the traffic of the host's bridges. A container cannot see the modules of its kernel.
-const moduleTrial = `if [ -e "$root/proc/modules" ] && ! systemd-detect-virt --quiet --container; then
+// the traffic of the host's bridges. A container cannot see the modules of its kernel, so it tries a WireGuard device in a namespace of
+// its own. A host that runs the device with wireguard-go needs no module for it.
+const moduleTrial = `wireguard=wireguard
+[ ! -e "$root/run/wireguard/slipway-wg.sock" ] || wireguard=
+if [ -e "$root/proc/modules" ] && ! systemd-detect-virt --quiet --container; then
   show modules-disabled /proc/sys/kernel/modules_disabled
   for name in overlay veth br_netfilter nf_conntrack nf_tables nft_compat xt_conntrack xt_comment xt_mark xt_nat xt_addrtype xt_statistic xt_MASQUERADE \
-    vxlan nft_ct nft_fib_inet nf_conntrack_netlink; do
+    vxlan nft_ct nft_fib_inet nf_conntrack_netlink $wireguard; do
     [ -d "$root/sys/module/$name" ] || { modprobe --dry-run --verbose $name || echo missing; } | sed "s/^/module=$name /"
   done
+elif [ -n "$wireguard" ] && [ ! -d "$root/sys/module/wireguard" ] && [ -e "$root/proc/self" ]; then
+  case $(LC_ALL=C unshare --net ip link add trial type wireguard 2>&1) in *"Unknown device type"*) echo "module=wireguard missing" ;; esac
 fi
 `
 
