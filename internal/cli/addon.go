@@ -42,7 +42,8 @@ are built and loaded into the nodes. No machine is replaced.
 
 Without names you get storage, metrics and load-balancer; on hosts, the last one needs --load-balancer-addresses,
 or loadBalancer.nodeAddresses in ClusterSettings.
-network-policies must be named, because policies that were ignored until now can cut traffic.`,
+network-policies must be named, because policies that were ignored until now can cut traffic.
+encryption only loads the image that network.encrypt in ClusterSettings needs, and waits for it.`,
 		Example: "  slipway addons enable demo\n  slipway addons enable demo network-policies",
 	})
 	disable := t.changeAddonsCommand(false, &cobra.Command{
@@ -62,7 +63,7 @@ func (t *tool) changeAddonsCommand(enable bool, command *cobra.Command) *cobra.C
 		case len(arguments) == 0:
 			err = oneName("cluster")(command, arguments)
 		case len(arguments) > 1:
-			flags.change.Names, err = equipment.ParseNames(strings.Join(arguments[1:], ","), addons.All)
+			flags.change.Names, err = equipment.ParseNames(strings.Join(arguments[1:], ","), addons.Reported)
 		case !enable:
 			err = operations.UsageErrorf("%s needs a cluster and some of its add-ons: %s", command.CommandPath(), strings.Join(addons.All, ", "))
 		}

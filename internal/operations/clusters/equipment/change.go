@@ -119,6 +119,8 @@ func (c Change) check(tree clustertree.Tree) error {
 		return errors.New("it is being deleted")
 	case paused:
 		return errors.New(why)
+	case slices.Contains(c.Names, addons.Encryption) && c.Enable != addons.Selected(cluster, addons.Encryption):
+		return fmt.Errorf("only ClusterSettings switch encryption; set %s: %t there", effective.Encrypt, c.Enable)
 	case !c.Enable:
 	case features.OfOtherProvider(cluster.Spec.InfrastructureRef.Kind):
 		return addons.FeatureOf(c.Names...).CheckCluster(cluster)
@@ -192,6 +194,9 @@ func (c Change) Verify(cluster *clusterv1.Cluster) error {
 	if entry := addons.ReportOf(cluster).Addons[addons.Policies]; c.Enable && slices.Contains(c.Names, addons.Policies) && entry.State == addons.Aside {
 		return fmt.Errorf("Slipway does not enforce NetworkPolicies: %s", entry.Detail)
 	}
+	if entry := addons.ReportOf(cluster).Addons[addons.Encryption]; c.Enable && slices.Contains(c.Names, addons.Encryption) && entry.State == addons.Aside {
+		return fmt.Errorf("Slipway does not encrypt the traffic of Pods: %s", entry.Detail)
+	}
 	return nil
 }
 
@@ -201,7 +206,7 @@ type Row struct {
 	addons.Entry
 }
 
-// Rows has all add-ons, selected or not.
+// Rows has all add-ons, selected or not, and the encryption of a Cluster that has it.
 func Rows(cluster *clusterv1.Cluster) (rows []Row) {
 	report := addons.ReportOf(cluster)
 	for _, name := range addons.All {
@@ -212,6 +217,9 @@ func Rows(cluster *clusterv1.Cluster) (rows []Row) {
 			}
 		}
 		rows = append(rows, Row{name, entry})
+	}
+	if entry, found := report.Addons[addons.Encryption]; found {
+		rows = append(rows, Row{addons.Encryption, entry})
 	}
 	return rows
 }

@@ -128,6 +128,9 @@ func (r *run) report(ctx context.Context) Report {
 		abandoned := make(chan []string, 1)
 		go func() { abandoned <- r.findAbandoned(ctx) }()
 		report.Checks = append(report.Checks, r.useCluster(ctx)...)
+		if addons.Selected(r.cluster, addons.Encryption) && addons.Encrypts(r.cluster) {
+			report.Checks = append(report.Checks, r.one(ctx, addons.Encryption, r.checkEncryption))
+		}
 		report.Checks = append(report.Checks, r.one(ctx, "kubelet-certificates", r.checkCertificates),
 			r.one(context.WithoutCancel(ctx), "cleanup", func(ctx context.Context) Result { return r.cleanUp(ctx, <-abandoned) }))
 	}

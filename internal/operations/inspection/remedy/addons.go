@@ -75,6 +75,10 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 func AddonNotes(cluster metav1.Object) (notes []string) {
 	report := addons.ReportOf(cluster)
 	for _, name := range report.In(addons.Lacking) {
+		if detail := report.Addons[name].Detail; name == addons.Encryption && !strings.Contains(detail, " lacks the image ") {
+			notes = append(notes, "The encryption of the Pod network is not complete: "+detail+". It continues when that is corrected.")
+			continue
+		}
 		command := shell.Command("slipway addons enable %s %s%s", cluster.GetName(), name, operations.NamespaceFlag(cluster.GetNamespace()))
 		notes = append(notes, fmt.Sprintf("The add-on %s is not installed: %s. Install it with: %s", name, report.Addons[name].Detail, command))
 	}

@@ -39,6 +39,9 @@ func (a Advisor) forAbsentAddon(name string, absence addons.Absence) (steps []Su
 		steps = a.adviseInWorkload("undo the last change of its template:", "-n %s rollout undo daemonset %s", namespace, name)
 	case absence == addons.OfNoPod:
 		steps = a.adviseInWorkload("select the Pods of CoreDNS again:", "-n kube-system set selector service kube-dns k8s-app=kube-dns")
+	case name == addons.Network && addons.Encrypts(cluster): // the plain manifest would not encrypt
+		steps = []Suggestion{advice("the controllers install it with encryption; this shows what they wait for:"),
+			run("slipway addons list %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))}
 	case name == addons.Network && addons.Selected(cluster, addons.Policies): // the plain manifest would remove the rights for policies
 		steps = []Suggestion{advice("the controllers install it again; this shows whether the cluster refuses it:"),
 			run("slipway addons list %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))}
