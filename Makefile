@@ -154,7 +154,7 @@ e2e-hosts: SHARD = hosts hosts-care hosts-faults
 e2e-hosts: $(if $(RUN),from-images e2e,e2e-long) ## the shards on hosts
 e2e-pivot: SHARD = pivot pivot-hosts pivot-in-place
 e2e-pivot: $(if $(RUN),from-images e2e,e2e-long) ## the shards of clusters that manage themselves
-e2e-vm: SHARD = vm vm-host
+e2e-vm: SHARD = vm vm-host vm-wireguard
 e2e-vm: $(if $(RUN),test-vm,e2e-long) ## the shards in an emulated Debian 12
 conformance: SHARD = conformance-nodes conformance-rest conformance-serial conformance-policies
 conformance: e2e-long ## the shards with Kubernetes' own tests of conformance and of NetworkPolicy
@@ -185,7 +185,7 @@ test-install: dist images checks ## install the .deb in an empty Debian, use go 
 	@hack/prerequisites engine && hack/prerequisites tests
 	SLIPWAY_TEST_INSTALL=$$(ls $$PWD/bin/dist/*_$(ARCH).deb) SLIPWAY_TEST_INSTALL_BINARIES=$(CACHE_DIR)/binaries bin/checks test -count=1 -timeout 40m -v ./test/install
 test-vm: ARCH = amd64
-test-vm: checks build $(if $(filter TestHost,$(RUN)),,dist images)
+test-vm: checks $(if $(filter TestWireGuard,$(RUN)),,build $(if $(filter TestHost,$(RUN)),,dist images))
 	@hack/prerequisites vm
 	$(WITH_PROGRAMS) SLIPWAY_TEST_VM_VERSION=$(VERSION) SLIPWAY_TEST_VM=$$(echo $$PWD/bin/dist/*_amd64.deb)
 	bin/checks test -count=1 -timeout 2h -v -run '^$(RUN)$$' ./test/vm

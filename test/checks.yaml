@@ -251,6 +251,9 @@ shards:
   prepare: make binaries
   steps:
   - {name: host, run: make test-vm RUN=TestHost, tests: [test/vm TestHost]}
+- name: vm-wireguard
+  steps:
+  - {name: module, run: make test-vm RUN=TestWireGuard, tests: [test/vm TestWireGuard]}
 - name: packages
   prepare: make images dist
   steps:
