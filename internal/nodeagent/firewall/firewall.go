@@ -84,10 +84,10 @@ func apply(n *node.Node, rules protocol.Firewall) {
 		n.Systemctl("daemon-reload")
 	}
 	closePorts(n, rules)
-	holdPlainText(n, rules)
 	// The service may be an earlier agent. The lock keeps it from being in the middle of a change.
 	n.Aside().Systemctl("restart", "--no-block", protocol.FirewallUnit)
 	open(n)
+	holdPlainText(n, rules)
 }
 
 // seenFile has the fingerprint after the last success.
