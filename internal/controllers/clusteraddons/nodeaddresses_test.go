@@ -57,6 +57,7 @@ func TestReservedPorts(t *testing.T) {
 	}
 	reserved := reservedPorts(*s, NodeBalancing{APIPorts: []int32{9443}, NodePorts: [2]int32{40000, 41000}, TunnelPort: 9000}, known)
 	want := map[string]bool{"TCP 80": false, "TCP 443": false, "TCP 2023": false, "TCP 30000": false, "UDP 22": false, "UDP 51820": false, "UDP 9000": true}
+	want["UDP 8484"] = true // WireGuard, which a cluster can switch on later
 	for _, port := range []int{22, 2222, 2022, 2202, 8443, 9443, 10256, 41000} {
 		want[fmt.Sprint("TCP ", port)] = true
 	}

@@ -15,6 +15,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -90,5 +91,19 @@ func TestDisablingPoliciesClaimsNoNewAgents(t *testing.T) {
 	changed, err := Change{Names: []string{addons.Policies}}.Apply(clustertree.Tree{Cluster: &clusterv1.Cluster{}})
 	if err != nil || changed.Annotations[addons.PoliciesAnnotation] != "" {
 		t.Errorf("got %v, %v", changed, err)
+	}
+}
+
+func TestNodeAddressesNeedNoOthers(t *testing.T) {
+	before := &clusterv1.Cluster{}
+	before.Annotations = map[string]string{keys.AppliedAnnotation: "loadBalancer.nodeAddresses=true ClusterSettings/a\n", addons.SelectionAnnotation: "storage"}
+	installed := map[string]addons.Entry{addons.Storage: {State: addons.Installed}}
+	before.Annotations[addons.ReportAnnotation] = addons.Report{Request: addons.RequestOf(before), Addons: installed}.Encode()
+	before.Spec.InfrastructureRef.Kind = hostsv1.HostClusterKind
+	before.Status.Conditions = []metav1.Condition{conditions.True(addons.ReadyCondition, clusterv1.ReadyReason, "")}
+	change := Change{Enable: true}
+	after, err := change.Apply(clustertree.Tree{Cluster: before, Machines: []clusterv1.Machine{{Spec: clusterv1.MachineSpec{ProviderID: "a"}}}})
+	if err != nil || !addons.Selected(after, addons.LoadBalancer) || !HasImages(before) || !change.NeedsImages(before, after) {
+		t.Errorf("got %v, %v", after, err)
 	}
 }

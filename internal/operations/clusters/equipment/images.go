@@ -38,5 +38,7 @@ func AnyLacksImages(ctx context.Context, engine containers.Options, names []stri
 func (c Change) NeedsImages(before, after *clusterv1.Cluster) bool {
 	onlyAddresses := addons.Addresses(before) != addons.Addresses(after) && slices.Equal(addons.Selection(before), addons.Selection(after)) &&
 		addons.ReportOf(before).Addons[addons.LoadBalancer].State == addons.Installed
-	return c.Enable && !onlyAddresses && !HasImages(before)
+	// The controller for the nodes' addresses is younger than the other add-ons, so their images do not prove that the nodes have its own.
+	startsOnNodes := addons.OnNodeAddresses(after) && addons.Selected(after, addons.LoadBalancer) && !addons.Selected(before, addons.LoadBalancer)
+	return c.Enable && !onlyAddresses && (startsOnNodes || !HasImages(before))
 }

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +27,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/ports"
 )
@@ -35,6 +37,9 @@ func check(ctx context.Context, config *rest.Config, selection, providerID strin
 	secret := &corev1.Secret{ObjectMeta: named("demo-kubeconfig"), Data: map[string][]byte{"value": {1}}}
 	cluster.Namespace, machine.Namespace, secret.Namespace = "team", "team", "team"
 	cluster.Annotations, machine.Labels = map[string]string{addons.SelectionAnnotation: selection}, map[string]string{clusterv1.ClusterNameLabel: "demo"}
+	if selection == addons.LoadBalancer {
+		cluster.Annotations[keys.AppliedAnnotation] = "loadBalancer.nodeAddresses=true ClusterSettings/demo\n"
+	}
 	machine.Spec.ProviderID, machine.Status.NodeRef.Name = providerID, "a"
 	if err := errors.Join(corev1.AddToScheme(kinds), clusterv1.AddToScheme(kinds)); err != nil {
 		return Report{}, err
@@ -155,4 +160,10 @@ func TestAddonsAreNotExpectedOfAnotherProvider(t *testing.T) {
 			t.Errorf("%s: %v", name, result)
 		}
 	}
+}
+
+func TestNodeAddresses(t *testing.T) {
+	c := startCluster(t)
+	c.expect(t, addons.LoadBalancer, Options{Image: "good"}, "", "addresses of the nodes, and a Pod reaches it at 192.0.2.1")
+	c.expect(t, addons.LoadBalancer, Options{Image: "no-node-port", Timeout: 10 * time.Second}, "load-balancer", "no connection to 192.0.2.1")
 }

@@ -164,6 +164,8 @@ func (c *testCluster) answer(ctx context.Context, pod *corev1.Pod, command []str
 			if pod.Spec.NodeName == "b" || target == "[fd00::b]:8080" {
 				result = "small"
 			}
+		case image == "no-node-port" && strings.HasPrefix(target, "192.0.2.1:"):
+			result = "nothing"
 		case target == "[fd00::9]:8080" && c.Get(ctx, key, policy) == nil:
 			if image == "denies-all" || policy.Spec.Ingress[0].From[0].PodSelector.MatchLabels["pod"] != pod.Labels["pod"] {
 				result = "nothing"
