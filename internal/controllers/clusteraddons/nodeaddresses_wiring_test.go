@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/addons"
@@ -146,6 +147,7 @@ func TestLifeOnNodeAddresses(t *testing.T) {
 	e.awaitStatus(web, "")
 	e.awaitStatus(second, "Served 10.0.0.1")
 	e.withoutPolicy()
+	e.claimHost(second)
 
 	e.annotate(addons.SelectionAnnotation, "none")
 	e.await("", addons.LoadBalancer)
@@ -224,4 +226,15 @@ func (e testEnv) withoutPolicy() {
 	e.awaitStatus(late, "PolicyMissing")
 	e.Must(e.Client.Patch(e.Context(), binding, merge(`{"spec":{"validationActions":["Deny"]}}`)))
 	e.awaitStatus(late, "Served 10.0.0.1")
+}
+
+// claimHost gives the Node a Host behind NAT, whose SSH server has the port of a Service.
+func (e testEnv) claimHost(web *corev1.Service) {
+	host := &hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "server"}}
+	host.Spec.SSHServer = hostsv1.SSHServer{Address: "203.0.113.1", Port: 2222, User: "root", KeySecret: "key", HostKey: "ssh-ed25519 AAAA"}
+	host.Spec.Claim = &hostsv1.HostClaim{ID: "0123456789abcdef", Machine: "a", Cluster: "demo", Phase: hostsv1.ClaimActive}
+	e.Create(host)
+	e.awaitStatus(&corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "ssh"}}, "PortReserved")
+	e.Must(e.Client.Patch(e.Context(), new(readyNode("a", "")), merge(`{"spec":{"providerID":"slipway://server/0123456789abcdef"}}`)))
+	e.awaitStatus(web, "Served 203.0.113.1 10.0.0.1")
 }

@@ -20,6 +20,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/controllers/clusterresourceset"
@@ -37,7 +38,8 @@ type testEnv struct {
 }
 
 func newTestEnv(t *testing.T) testEnv {
-	e := testEnv{Env: wiring.New(t, servers.CRDs(t, "Cluster", "ClusterResourceSet", "ClusterResourceSetBinding")...), cluster: demo()}
+	e := testEnv{Env: wiring.New(t, servers.CRDs(t, "Cluster", "ClusterResourceSet", "ClusterResourceSetBinding", "Host")...), cluster: demo()}
+	e.Must(hostsv1.AddToScheme(e.Client.Scheme()))
 	e.Must(errors.Join(engine.Add(e.Engine, Controller()), engine.Add(e.Engine, clusterresourceset.BindingController())))
 	e.Start()
 	e.Create(new(readyNode("a", "10.0.0.1")))

@@ -94,8 +94,11 @@ func (b *balancer) write(ctx context.Context, now time.Time, statuses []serviceS
 		if v.isCurrent() || slices.ContainsFunc(v.held, func(port string) bool { return slices.Contains(stuck, port) }) {
 			continue
 		}
-		if err := b.writeOne(ctx, now, v); err != nil {
+		err := b.writeOne(ctx, now, v)
+		if err != nil {
 			stuck = append(stuck, heldPorts(v.service)...)
+		}
+		if err != nil && !apierrors.IsConflict(err) { // usually the other replica was faster, and its write causes the next pass
 			failures = errors.Join(failures, fmt.Errorf("write the status of Service %s: %w", serviceKey(v.service), err))
 		}
 	}
@@ -103,7 +106,7 @@ func (b *balancer) write(ctx context.Context, now time.Time, statuses []serviceS
 }
 
 var errUnguarded = errors.New("the ValidatingAdmissionPolicy " + balancerName + " or its binding is not in effect, so an edit could capture SSH; " +
-	"Slipway's controllers write both within five minutes")
+	"delete both if you have edited them, and Slipway's controllers write them again within five minutes")
 
 func (b *balancer) writeOne(ctx context.Context, now time.Time, v serviceStatus) error {
 	var unguarded error
