@@ -65,10 +65,20 @@ func (b *builder) Missing(ctx context.Context, needs []nodeimages.Need) (builds 
 		}
 		if command := b.commandFor(need); command != "" && b.lacks(ctx, need) {
 			job := b.runner.Get(command)
-			builds = append(builds, nodeimages.Build{Need: need, Running: job.Running, Ended: job.Ended, Output: job.State})
+			builds = append(builds, nodeimages.Build{Need: need, Running: job.Running, Ended: job.Ended, Output: job.State, Supplied: addedSince(need, job.Ended)})
 		}
 	}
 	return builds
+}
+
+// addedSince ignores a time in the future, as a copied cache can have, which would repeat a failing build without a pause.
+func addedSince(need nodeimages.Need, attempt time.Time) bool {
+	cache, err := bundles.CacheDir("")
+	if err != nil || need.Architecture == "" {
+		return false
+	}
+	info, err := os.Stat(bundles.PackageDir(cache, need.Architecture))
+	return err == nil && info.ModTime().After(attempt) && !info.ModTime().After(time.Now())
 }
 
 func (b *builder) lacks(ctx context.Context, need nodeimages.Need) bool {

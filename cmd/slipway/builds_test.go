@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/clusterprograms"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/operations/clusters/machineimage"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/programs"
@@ -22,6 +24,7 @@ import (
 
 func TestClustersShareOneBuild(t *testing.T) {
 	folder := t.TempDir()
+	t.Setenv("SLIPWAY_CACHE", folder)
 	programs.WriteScript(t, folder+"/slipway", `echo "$@" >>"$0.log"; echo Downloading >&2
 until [ -e "$0.end" ]; do sleep 0.1; done; printf 'slipway: no route\nto the mirror\n' >&2; exit 1`)
 	b := newBuilder(t.Context(), folder+"/slipway", machineimage.CommandFor)
@@ -47,6 +50,14 @@ until [ -e "$0.end" ]; do sleep 0.1; done; printf 'slipway: no route\nto the mir
 	}
 	if got := reconcile(time.Now().Add(time.Hour)); !strings.HasPrefix(got, "Acting") {
 		t.Errorf("no second attempt: %s", got)
+	}
+	await("BuildFailed")
+	added := bundles.PackageDir(folder, "arm64")
+	if err := errors.Join(os.MkdirAll(added, 0o755), os.Chtimes(added, time.Time{}, time.Now())); err != nil {
+		t.Fatal(err)
+	}
+	if got := reconcile(time.Now()); !strings.HasPrefix(got, "Acting") {
+		t.Errorf("no attempt after a package was added: %s", got)
 	}
 	await("BuildFailed")
 }

@@ -58,6 +58,7 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 				return err
 			}
 			added, err := v.Add(ctx, request)
+			defer t.noteMissingPackage(m, slices.Clone(added))
 			return errors.Join(err, t.printFindings(added), inventory.Unusable(slices.DeleteFunc(added, inventory.AwaitsRecovery)))
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -85,8 +86,9 @@ func (t *tool) hostCheckCommand() *cobra.Command {
 		Long: `Make the controllers inspect the Hosts at once, all of the namespace without a name. The command fails if a
 Host has an error, or is neither Available nor Claimed.`,
 		Example: "  slipway host check\n  slipway host check node-1",
-	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+	}, func(ctx context.Context, m *managementCluster, v inventory.Inventory, names []string) error {
 		checked, err := v.Check(ctx, names)
+		defer t.noteMissingPackage(m, checked)
 		if err == nil && len(checked) == 0 {
 			fmt.Fprintln(t.err, noHostsText("namespace "+v.Namespace, v.Namespace))
 		}
@@ -104,7 +106,7 @@ it could not be cleaned when its machine was deleted.
 A Foreign Host has the claim of another management cluster or of an unknown machine, as has a
 quarantined one whose HostMachine is missing. --force destroys that node.`,
 		Example: "  slipway host release node-1",
-	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+	}, func(ctx context.Context, _ *managementCluster, v inventory.Inventory, names []string) error {
 		if yes {
 			v.Confirm = func(question string) (bool, error) {
 				warning, _, _ := strings.Cut(question, "\n")
@@ -126,7 +128,7 @@ func (t *tool) hostRemoveCommand() *cobra.Command {
 		Use: "remove NAME...", Short: "Remove Hosts that serve no machine", Args: someHosts,
 		Long:    "Delete the Hosts, and the Secrets of keys that no other Host uses. Nothing changes on the hosts.",
 		Example: "  slipway host remove node-1",
-	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+	}, func(ctx context.Context, _ *managementCluster, v inventory.Inventory, names []string) error {
 		return v.Remove(ctx, names, force)
 	})
 	command.Flags().BoolVar(&force, "force", false, "also remove quarantined Hosts, which may still run their nodes")
@@ -134,15 +136,15 @@ func (t *tool) hostRemoveCommand() *cobra.Command {
 }
 
 // hostVerbCommand completes a command whose arguments are names of Hosts.
-func (t *tool) hostVerbCommand(command *cobra.Command, run func(context.Context, inventory.Inventory, []string) error) *cobra.Command {
+func (t *tool) hostVerbCommand(command *cobra.Command, run func(context.Context, *managementCluster, inventory.Inventory, []string) error) *cobra.Command {
 	var flags targetFlags
 	flags.addFlags(command)
 	command.RunE = func(command *cobra.Command, names []string) error {
-		_, v, err := t.openInventory(command.Context(), flags)
+		m, v, err := t.openInventory(command.Context(), flags)
 		if err != nil {
 			return err
 		}
-		return run(command.Context(), v, names)
+		return run(command.Context(), m, v, names)
 	}
 	command.ValidArgsFunction = func(command *cobra.Command, given []string, begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		names, directive := t.completeNames(&flags, clustertree.HostKind)(command, nil, begun)

@@ -23,7 +23,7 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 
 --done waits until the node is Ready and takes Pods again. A cordon of your own stays.`,
 		Example: "  slipway host maintain node-1\n  slipway host maintain node-1 --done",
-	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+	}, func(ctx context.Context, _ *managementCluster, v inventory.Inventory, names []string) error {
 		switch {
 		case done:
 			return v.HandBack(ctx, names[0], timeout)

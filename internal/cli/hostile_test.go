@@ -30,6 +30,7 @@ var commandsWithoutObjects = []string{
 	"slipway version", "slipway completion", "slipway simulate fleet", "slipway backup key", "slipway backup schedule", "slipway restore",
 	// They connect only to slipway up, and print only names of service accounts and namespaces, which are DNS names.
 	"slipway access grant", "slipway access list", "slipway access revoke",
+	"slipway image add-package",
 	"slipway audit", // reads a file; TestAuditPrintsChangesOfUsers has hostile text
 	"slipway reset", // reads the data directory and the container engine; TestResetEscapesHostileText has hostile text
 }

@@ -28,7 +28,7 @@ func (t *tool) imageCommand() *cobra.Command {
 	return commandGroup("image", "Build node images, Kubernetes binaries and bundles for hosts, and load your own images",
 		`  slipway image build --kubernetes-version `+operations.DefaultVersion+`
   slipway image list`,
-		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageListCommand(), t.imageLoadCommand(), t.imageForgetCommand())
+		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageAddPackageCommand(), t.imageListCommand(), t.imageLoadCommand(), t.imageForgetCommand())
 }
 
 type imageFlags struct {

@@ -26,6 +26,9 @@ func (c *nodeContent) writeHostArchives(ctx context.Context, dir string, bundle 
 	if err := c.placeHostPrograms(filepath.Join(tree, hostRoot)); err != nil {
 		return err
 	}
+	if err := c.checkArchitecture(tree); err != nil {
+		return err
+	}
 	images, err := c.storedImages(ctx, filepath.Join(dir, "images"))
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@
 package nodeimage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -202,8 +203,9 @@ func (b *bundleBuild) build(ctx context.Context, content string) (buildenv.Image
 			return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
 		}
 	}
-	if next.Agent, err = writeBundleFile(filepath.Join(stage, "agent"), 0o755,
-		contentOf(filepath.Join(b.target.Dir(b.agentSet), parts.HostAgentProgram))); err != nil {
+	agent := filepath.Join(b.target.Dir(b.agentSet), parts.HostAgentProgram)
+	next.Agent, err = writeBundleFile(filepath.Join(stage, "agent"), 0o755, contentOf(agent))
+	if err := cmp.Or(err, b.checkArchitecture(agent)); err != nil {
 		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
 	}
 	next.Inputs, next.AddonImages = b.inputs, addons.Series

@@ -75,6 +75,7 @@ func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
 			stage, record := t.TempDir(), parts.Record{Version: p.Version, Origin: parts.FromSource, Files: p.Programs[0].Files()}
 			record.Inputs, err = p.Inputs()
 			content := append(slices.Clone(f.program), mark...)
+			buildtest.SetArchitecture(content, architecture)
 			if p.Name == "kubernetes" {
 				content = append(content, make([]byte, 4<<20)...) // makes its snapshot a large one
 			}
@@ -320,8 +321,19 @@ func TestHostBundleRefusals(t *testing.T) {
 	_, err := HostBundle("x86_64")(t.Context(), f.options)
 	buildtest.ExpectError(t, err, `"x86_64"`, "amd64 or arm64")
 
-	// A node image has used Debian's runc.
+	// A mirror has served a program of this machine's architecture, for a host, an image, or as the agent.
 	f.fill(t, runtime.GOARCH, "")
+	f.fill(t, otherArchitecture, "")
+	for _, name := range []string{"runtime/containerd", f.release.Version + "/coredns", "host/" + parts.HostAgentProgram} {
+		path := filepath.Join(f.options.CacheDir, "binaries", otherArchitecture, name)
+		right, err := os.ReadFile(path)
+		buildtest.Succeed(t, err, os.WriteFile(path, f.program, 0o755))
+		_, err = HostBundle(otherArchitecture)(t.Context(), f.options)
+		buildtest.ExpectError(t, err, filepath.Base(name), "is a program for "+runtime.GOARCH, "--no-cache")
+		buildtest.Succeed(t, os.WriteFile(path, right, 0o755))
+	}
+
+	// A node image has used Debian's runc.
 	set, err := parts.RuntimeSet(f.options.SourceDir)
 	buildtest.Succeed(t, err, parts.Install("", filepath.Join(f.options.CacheDir, "binaries", set.Name), set, "runc", parts.Record{Origin: parts.FromBase}))
 	buildtest.StartMirror(t, nil)

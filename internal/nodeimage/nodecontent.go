@@ -217,6 +217,13 @@ func (c *nodeContent) checkPin(reference, asked, pinned, file string) error {
 		c.release.Version, reference, filepath.Base(c.release.Dir), file, pinned)
 }
 
+func (c *nodeContent) checkArchitecture(paths ...string) error {
+	if err := parts.CheckArchitecture(c.architecture, paths...); err != nil {
+		return fmt.Errorf("%w; check your mirrors, and build again with --no-cache", err)
+	}
+	return nil
+}
+
 // imageExport is a request to ImageStoreProgram for an archive of some images, which containerd can import.
 type imageExport struct {
 	Path   string   `json:"path"`
@@ -226,6 +233,11 @@ type imageExport struct {
 // writeImageStore runs ImageStoreProgram, which writes containerd's root directory to a node's tree. snapshots is the
 // directory on the node for the large ones. export is optional.
 func (c *nodeContent) writeImageStore(ctx context.Context, tree, snapshots string, images []storedImage, export *imageExport) error {
+	for _, image := range images {
+		if err := c.checkArchitecture(image.Layers...); err != nil {
+			return fmt.Errorf("image %s: %w", image.Name, err)
+		}
+	}
 	spec, err := json.Marshal(struct {
 		Root          string        `json:"root"`
 		SnapshotsDir  string        `json:"snapshotsDir"`

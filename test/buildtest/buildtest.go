@@ -8,6 +8,8 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"debug/elf"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -259,4 +261,9 @@ func ExpectError(t *testing.T, err error, parts ...string) {
 			t.Errorf("error %q does not contain %q", err, part)
 		}
 	}
+}
+
+// SetArchitecture changes the ELF header of a program, which then does not run.
+func SetArchitecture(program []byte, architecture string) {
+	binary.LittleEndian.PutUint16(program[18:], uint16(map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}[architecture]))
 }

@@ -119,7 +119,7 @@ func WaitForLock(ctx context.Context, o Options, file *os.File, path string) err
 
 // removeUnfinished removes unfinished directories from the cache and its subdirectories.
 func removeUnfinished(cache string) error {
-	folders := []string{".", "binaries", BaseFolder, "images", bundles.Folder}
+	folders := []string{".", "binaries", BaseFolder, "images", bundles.Folder, bundles.PackagesFolder}
 	for _, architecture := range bundles.Architectures {
 		folders = append(folders, filepath.Join("binaries", architecture))
 	}

@@ -178,3 +178,11 @@ func (b Bundle) Size() int64 { return b.Agent.Size + b.Node.Size + b.Addons.Size
 func ResticPath(cache, architecture string) string {
 	return filepath.Join(cache, "binaries", "restic-for-"+architecture)
 }
+
+// PackagesFolder is the folder in the cache for Slipway's package of another architecture.
+const PackagesFolder = "packages"
+
+// PackageDir returns the place of that package. Its time of modification is that of slipway image add-package.
+func PackageDir(cache, architecture string) string {
+	return filepath.Join(cache, PackagesFolder, architecture)
+}

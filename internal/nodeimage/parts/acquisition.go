@@ -61,7 +61,7 @@ func NewAcquisitions(o buildenv.Options, architecture string) (target, native *A
 	if target, err = NewAcquisition(o); err != nil || architecture == runtime.GOARCH {
 		return target, target, err
 	}
-	target.Architecture, target.packaged = architecture, packagedFolder{}
+	target.Architecture, target.packaged = architecture, addedPackage(target.Cache, architecture)
 	o.Checksum, o.NoCache = "", false // they are meant for the programs in the result
 	native, err = NewAcquisition(o)
 	return target, native, err

@@ -5,15 +5,11 @@ package parts
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
 	"github.com/slipway-project/slipway/test/buildtest"
 )
-
-// otherArchitecture is the supported architecture that this machine does not have.
-var otherArchitecture = map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
 
 // buildProgram compiles a program with a module in it.
 func buildProgram(t *testing.T) string {

@@ -37,7 +37,7 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 		return nil
 	}
 	if a.packaged.problem != nil {
-		a.Options.Noticef("The programs in %s are not used: %v. Install the package of slipway again.", a.packaged.dir, a.packaged.problem)
+		a.Options.Noticef("The programs in %s are not used: %v. To repair the package of slipway, %s.", a.packaged.dir, a.packaged.problem, a.packaged.remedy)
 	}
 	if err := a.probe(ctx, all); err != nil {
 		return err
@@ -178,6 +178,8 @@ func (a *Acquisition) explain(p Part, problems []error) error {
 		next = append(next, "install "+gobuild.RequiredGo)
 		if p.project == "" && a.IsNative() {
 			next = append(next, "install the package of slipway, which contains "+p.String())
+		} else if p.project == "" && a.Architecture == otherArchitecture && !slices.Contains(origins, fromPackage) { // a damaged one has named it
+			next = append(next, PackageAdvice(a.Architecture))
 		}
 	case noGo == nil && a.from == buildenv.FromRelease && slices.Contains(origins, fromRelease) && a.canCompile(p):
 		next = append(next, "compile it with --from source")

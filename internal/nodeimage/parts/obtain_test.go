@@ -244,7 +244,7 @@ func TestPackagedPart(t *testing.T) {
 		t.Fatal(err)
 	}
 	write := func(change func(*packagedManifest)) packagedFolder {
-		manifest := packagedManifest{Architecture: runtime.GOARCH, Parts: []packagedPart{{
+		manifest := packagedManifest{Package: Package{Architecture: runtime.GOARCH}, Parts: []packagedPart{{
 			Name: "tiny", Inputs: inputs, Files: map[string]string{"tiny": fmt.Sprintf("%x", sha256.Sum256([]byte("program")))},
 		}}}
 		change(&manifest)
@@ -252,7 +252,7 @@ func TestPackagedPart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return readPackaged(buildtest.WriteTree(t, map[string]string{manifestFile: string(data), "tiny/tiny": "program"}))
+		return readPackaged(buildtest.WriteTree(t, map[string]string{manifestFile: string(data), "tiny/tiny": "program"}), runtime.GOARCH)
 	}
 	for name, c := range map[string]struct {
 		change func(*packagedManifest)

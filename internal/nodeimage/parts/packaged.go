@@ -26,8 +26,18 @@ const manifestFile = "parts.json"
 
 // packagedManifest lists the parts in a folder.
 type packagedManifest struct {
-	Architecture string         `json:"architecture"`
-	Parts        []packagedPart `json:"parts"`
+	Package
+	// Program is the sha256 of slipway.
+	Program string         `json:"program,omitempty"`
+	Parts   []packagedPart `json:"parts"`
+}
+
+// Package identifies a package of Slipway.
+type Package struct {
+	Architecture string `json:"architecture"`
+	// Version is the one that slipway prints, and FileVersion the one in the names of files. Earlier packages have neither.
+	Version     string `json:"version,omitempty"`
+	FileVersion string `json:"fileVersion,omitempty"`
 }
 
 // packagedPart is a compiled part. Its files are in the folder <name>-<version>, or <name> if it has no
@@ -50,11 +60,13 @@ func (p packagedPart) record() Record {
 	return Record{Version: p.Version, Origin: fromPackage, Inputs: p.Inputs, Files: slices.Sorted(maps.Keys(p.Files))}
 }
 
-// packagedFolder is the folder of the installed package with compiled parts.
+// packagedFolder is the folder with the compiled parts of the installed package, or of an added one.
 type packagedFolder struct {
-	dir     string
-	parts   []packagedPart
-	problem error // why the folder cannot be used
+	dir      string
+	manifest packagedManifest
+	parts    []packagedPart // empty if there is a problem
+	problem  error          // why the folder cannot be used
+	remedy   string         // for a damaged folder
 }
 
 // installedPackage returns lib/slipway beside the directory of this program. It has no parts if the
@@ -67,24 +79,24 @@ func installedPackage() packagedFolder {
 	if err != nil {
 		return packagedFolder{}
 	}
-	return readPackaged(filepath.Join(filepath.Dir(filepath.Dir(executable)), "lib", "slipway"))
+	return readPackaged(filepath.Join(filepath.Dir(filepath.Dir(executable)), packagedPartsFolder), runtime.GOARCH)
 }
 
-func readPackaged(dir string) packagedFolder {
-	folder := packagedFolder{dir: dir}
+func readPackaged(dir, architecture string) packagedFolder {
+	folder := packagedFolder{dir: dir, remedy: "install it again"}
 	data, err := os.ReadFile(filepath.Join(dir, manifestFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return folder
 	}
-	var manifest packagedManifest
+	manifest := &folder.manifest
 	if err == nil {
-		err = json.Unmarshal(data, &manifest)
+		err = json.Unmarshal(data, manifest)
 	}
 	switch {
 	case err != nil:
 		folder.problem = fmt.Errorf("%s cannot be read: %w", manifestFile, err)
-	case manifest.Architecture != runtime.GOARCH:
-		folder.problem = fmt.Errorf("they are for the architecture %.20q, not %s", manifest.Architecture, runtime.GOARCH)
+	case manifest.Architecture != architecture:
+		folder.problem = fmt.Errorf("they are for the architecture %.20q, not %s", manifest.Architecture, architecture)
 	default:
 		folder.parts = manifest.Parts
 	}
@@ -114,14 +126,14 @@ func (f packagedFolder) copy(a *Acquisition, p Part, dir string) (Record, error)
 		}
 		target := filepath.Join(dir, name)
 		if err := filetree.Copy(source, target); err != nil {
-			return Record{}, fmt.Errorf("the package of slipway is damaged, install it again: %w", err)
+			return Record{}, fmt.Errorf("the package of slipway is damaged (%w); %s", err, f.remedy)
 		}
 		sum, err := filetree.Sum(target)
 		if err != nil {
 			return Record{}, err
 		}
 		if sum != expected {
-			return Record{}, fmt.Errorf("%s is damaged or does not belong to this package of slipway (its checksum is wrong); install the package again", source)
+			return Record{}, fmt.Errorf("the package of slipway is damaged (%s has a wrong checksum); %s", source, f.remedy)
 		}
 	}
 	return packaged.record(), nil
@@ -129,8 +141,9 @@ func (f packagedFolder) copy(a *Acquisition, p Part, dir string) (Record, error)
 
 // BuildPackaged compiles the programs that packages contain because they have no official release,
 // for all supported Kubernetes versions and one architecture ("amd64", "arm64"), and writes them with a
-// manifest to dir. Packages install dir as lib/slipway beside the bin directory of slipway.
-func BuildPackaged(ctx context.Context, o buildenv.Options, arch, dir string) error {
+// manifest to lib/slipway below root, which has bin/slipway already.
+func BuildPackaged(ctx context.Context, o buildenv.Options, of Package, root string) error {
+	arch := of.Architecture
 	if arch != "amd64" && arch != "arm64" {
 		return fmt.Errorf("build packaged programs: architecture is %q; use amd64 or arm64", arch)
 	}
@@ -147,7 +160,7 @@ func BuildPackaged(ctx context.Context, o buildenv.Options, arch, dir string) er
 		return err
 	}
 	t.Arch = arch
-	target, err := filepath.Abs(dir)
+	target, err := filepath.Abs(filepath.Join(root, packagedPartsFolder))
 	if err != nil {
 		return fmt.Errorf("build packaged programs: %w", err)
 	}
@@ -156,7 +169,10 @@ func BuildPackaged(ctx context.Context, o buildenv.Options, arch, dir string) er
 		return err
 	}
 	defer os.RemoveAll(building)
-	manifest := packagedManifest{Architecture: arch}
+	manifest := packagedManifest{Package: of}
+	if manifest.Program, err = filetree.Sum(filepath.Join(root, packagedProgram)); err != nil {
+		return err
+	}
 	for _, p := range parts {
 		entry, err := p.pack(ctx, o, t, building)
 		if err != nil {

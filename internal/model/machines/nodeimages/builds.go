@@ -30,6 +30,8 @@ type Build struct {
 	// Ended is the time of the last attempt. Output is its cause and remedy, or the progress of the running one.
 	Ended  time.Time
 	Output string
+	// Supplied is true if a package for the architecture was added after the last attempt, so the next one is due.
+	Supplied bool
 }
 
 // Target implements plan.Operation.

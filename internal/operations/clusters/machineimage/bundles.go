@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -53,4 +55,14 @@ func OutdatedBundles(sourceDir string, versions, architectures []string) ([]Buil
 		}
 	}
 	return renewals, nil
+}
+
+// NeedsPackage reports whether this machine has no bundle with the present agent for an architecture, and can build none without
+// Slipway's package for it.
+func NeedsPackage(architecture string) bool {
+	all, _ := bundles.List("") // the build reports an unreadable cache
+	current := func(bundle bundles.Bundle) bool {
+		return bundle.Architecture == architecture && nodeimage.HasCurrentAgent(bundle)
+	}
+	return !slices.ContainsFunc(all, current) && parts.NeedsPackage(buildenv.Options{}, architecture)
 }

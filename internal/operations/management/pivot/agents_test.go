@@ -16,11 +16,11 @@ import (
 func TestOtherArchitectureNeedsACurrentAgent(t *testing.T) {
 	dir := t.TempDir()
 	all := []bundles.Bundle{{Architecture: runtime.GOARCH}, {Architecture: "other"}, {Architecture: "other", Agent: bundles.File{Path: dir + "/agent"}}}
-	if err := checkAgents(all); err == nil || !strings.Contains(err.Error(), "--architecture other") {
+	if err := checkAgents(all, runtime.GOARCH); err == nil || !strings.Contains(err.Error(), "--architecture other") {
 		t.Errorf("old bundles give %v", err)
 	}
 	manifest := `{"inputs": {"agentSources": "` + nodeimage.AgentVersion() + `"}}`
-	if err := errors.Join(os.WriteFile(dir+"/"+bundles.ManifestFile, []byte(manifest), 0o600), checkAgents(all)); err != nil {
+	if err := errors.Join(os.WriteFile(dir+"/"+bundles.ManifestFile, []byte(manifest), 0o600), checkAgents(all, runtime.GOARCH)); err != nil {
 		t.Error(err)
 	}
 }

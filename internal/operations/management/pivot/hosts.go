@@ -3,6 +3,7 @@
 package pivot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,7 +52,7 @@ func (h *hosts) prepare(ctx context.Context) error {
 	}
 	needed, err := h.findBundles(ctx)
 	if err == nil {
-		err = checkAgents(needed)
+		err = checkAgents(needed, cmp.Or(h.chosen.architecture, runtime.GOARCH))
 	}
 	if err != nil || h.DryRun {
 		return err
@@ -103,13 +104,13 @@ func (h *hosts) findBundles(ctx context.Context) ([]bundles.Bundle, error) {
 	return needed, nil
 }
 
-// checkAgents needs a current bundle for each other architecture. In a Pod, the controllers can neither be nor compile its agent.
-func checkAgents(all []bundles.Bundle) error {
+// checkAgents needs a current bundle for each architecture but that of the controllers. In a Pod, they can neither be nor compile its agent.
+func checkAgents(all []bundles.Bundle, controllers string) error {
 	for _, bundle := range slices.Backward(all) {
 		current := func(other bundles.Bundle) bool {
 			return other.Architecture == bundle.Architecture && nodeimage.HasCurrentAgent(other)
 		}
-		if bundle.Architecture != runtime.GOARCH && !slices.ContainsFunc(all, current) {
+		if bundle.Architecture != controllers && !slices.ContainsFunc(all, current) {
 			build := machineimage.BundleBuild(bundle.Version, bundle.Architecture)
 			return fmt.Errorf("updates and restores on %s hosts would need the agent of this version; build it here with: %s", bundle.Architecture, build.Command)
 		}

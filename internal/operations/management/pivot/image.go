@@ -17,13 +17,14 @@ import (
 
 	"github.com/slipway-project/slipway/deploy/release"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
 // image is the image of the controllers.
 type image struct {
 	name string
-	// tag and architecture are set if it is made from the program.
-	tag, architecture string
+	// The other fields are set if it is made from a program.
+	tag, architecture, program string
 }
 
 // delivered returns the name if Slipway must bring the image to the nodes; else "".
@@ -46,17 +47,25 @@ func (o Options) chooseImage(nodes []corev1.Node) (image, error) {
 		return image{}, fmt.Errorf("%w, %s", err, remedy)
 	}
 	for _, node := range nodes {
-		if other := node.Status.NodeInfo.Architecture; other != architecture {
-			return image{}, fmt.Errorf("this program is for %s, and node %s is %s; run the command on such a machine, %s", architecture, node.Name, other, remedy)
+		if first, other := nodes[0].Status.NodeInfo.Architecture, node.Status.NodeInfo.Architecture; other != first {
+			return image{}, fmt.Errorf("node %s is %s, and node %s is %s; use control planes of one architecture, %s", nodes[0].Name, first, node.Name, other, remedy)
 		}
 	}
+	program := o.Program
+	if len(nodes) > 0 && nodes[0].Status.NodeInfo.Architecture != architecture {
+		other := nodes[0].Status.NodeInfo.Architecture
+		if program, err = parts.AddedProgram(other, o.Version); err != nil {
+			return image{}, fmt.Errorf("this program is for %s, and node %s is %s; %w, %s", architecture, nodes[0].Name, other, err, remedy)
+		}
+		architecture = other
+	}
 	hash := sha256.New()
-	if err := copyFile(hash, o.Program); err != nil {
+	if err := copyFile(hash, program); err != nil {
 		return image{}, err
 	}
 	// Builds from a checkout can have the same version.
 	tag := fmt.Sprintf("%.60s-%.6x", notInTags.ReplaceAllString(o.Version, "_"), hash.Sum(nil))
-	return image{name: release.ImageName + ":" + tag, tag: tag, architecture: architecture}, nil
+	return image{name: release.ImageName + ":" + tag, tag: tag, architecture: architecture, program: program}, nil
 }
 
 // pack returns the archive of the image in the cache. A new one replaces the archives of other programs.
@@ -73,7 +82,7 @@ func (o Options) pack(i image) (bundles.File, error) {
 	if err := errors.Join(os.RemoveAll(filepath.Dir(dir)), os.MkdirAll(dir, 0o755)); err != nil {
 		return bundles.File{}, fmt.Errorf("make the controllers' image: %w", err)
 	}
-	plain, err := release.WriteImage(release.Options{Version: i.tag, Programs: map[string]string{i.architecture: o.Program}, Dir: dir})
+	plain, err := release.WriteImage(release.Options{Version: i.tag, Programs: map[string]string{i.architecture: i.program}, Dir: dir})
 	if err != nil {
 		return bundles.File{}, err
 	}
