@@ -184,6 +184,10 @@ test-install: export SLIPWAY_FROM := source
 test-install: dist images checks ## install the .deb in an empty Debian, use go install there, and measure the times to a first cluster
 	@hack/prerequisites engine && hack/prerequisites tests
 	SLIPWAY_TEST_INSTALL=$$(ls $$PWD/bin/dist/*_$(ARCH).deb) SLIPWAY_TEST_INSTALL_BINARIES=$(CACHE_DIR)/binaries bin/checks test -count=1 -timeout 40m -v ./test/install
+test-arm64: checks images ## start the programs of make dist ARCH=arm64 in an emulator, and build a bundle from that package without Go
+	@hack/prerequisites arm64
+	$(WITH_PROGRAMS) SLIPWAY_TEST_ARM64=$$PWD/bin/dist
+	bin/checks test -count=1 -timeout 30m -v ./test/arm64
 test-vm: ARCH = amd64
 test-vm: checks $(if $(filter TestWireGuard,$(RUN)),,build $(if $(filter TestHost,$(RUN)),,dist images))
 	@hack/prerequisites vm
@@ -260,6 +264,6 @@ clean-images: clean ## run clean, and remove the images, the bundles for hosts, 
 	docker images -q --filter=reference={slipway/{node,haproxy,'test-*'},slipway.dev/network,localhost/slipway-controllers} | sort -u | xargs -r docker rmi -f >/dev/null
 	hack/prerequisites stop-engine
 	# In caches of earlier versions, base belongs to root.
-	for part in "$(CACHE_DIR)"/{binaries,debian,images,hosts,controllers,debs,sources,build.lock,base}; do rm -rf "$$part" 2>/dev/null || sudo rm -rf "$$part"; done
+	for part in "$(CACHE_DIR)"/{binaries,debian,images,hosts,packages,controllers,debs,sources,build.lock,base}; do rm -rf "$$part" 2>/dev/null || sudo rm -rf "$$part"; done
 	rm -rf .cache "$${XDG_CACHE_HOME:-$$HOME/.cache}/slipway-tests/programs"
 	rmdir "$(CACHE_DIR)" 2>/dev/null || true

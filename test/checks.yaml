@@ -259,6 +259,10 @@ shards:
   steps:
   - {name: same checksums, run: make test-dist}
   - {name: install, run: make test-install, tests: [test/install TestInstalledPackage, test/install TestEmptyRoot]}
+- name: arm64
+  prepare: make images dist ARCH=arm64
+  steps:
+  - {name: package, run: make test-arm64, tests: [test/arm64 TestProgramsStart, test/arm64 TestBundleWithoutGo]}
 - name: sim
   steps:
   - {name: main, run: make sim KIND=main}

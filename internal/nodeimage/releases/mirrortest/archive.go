@@ -13,7 +13,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
@@ -40,13 +39,13 @@ type content struct {
 	files []string
 }
 
-func contentOf(program releases.Program, version, folder string) (content, error) {
+func contentOf(program releases.Program, version, architecture, folder string) (content, error) {
 	c := content{plain: program == releases.RuncRuntime}
 	switch program {
 	case releases.KubernetesServer:
 		c.top = "kubernetes/server/bin/"
 	case releases.EtcdServer:
-		c.top = fmt.Sprintf("etcd-v%s-linux-%s/", strings.TrimPrefix(version, "v"), runtime.GOARCH)
+		c.top = fmt.Sprintf("etcd-v%s-linux-%s/", strings.TrimPrefix(version, "v"), architecture)
 	case releases.ContainerdRuntime:
 		c.top = "bin/"
 	case releases.CNI:

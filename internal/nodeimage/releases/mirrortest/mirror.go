@@ -64,8 +64,13 @@ func (m *Mirror) Path(f releases.File) string {
 // Add writes the release file of a program for this architecture. folder contains programs with their
 // official names, for example kubelet; symbolic links to one program become hard links in the archive.
 func (m *Mirror) Add(program releases.Program, version, folder string) error {
-	f := releases.Release(program, version, runtime.GOARCH)
-	content, err := contentOf(program, version, folder)
+	return m.AddFor(runtime.GOARCH, program, version, folder)
+}
+
+// AddFor is Add for any architecture.
+func (m *Mirror) AddFor(architecture string, program releases.Program, version, folder string) error {
+	f := releases.Release(program, version, architecture)
+	content, err := contentOf(program, version, architecture, folder)
 	if err != nil {
 		return fmt.Errorf("add %s %s: %w", program, version, err)
 	}
