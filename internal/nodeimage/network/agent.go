@@ -170,7 +170,7 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	}
 	problems = slices.Concat(problems, plan.Problems, encrypted.Problems, a.prober.problems(a.settings.Port))
 	a.logProblems(problems)
-	result.Problems = len(problems)
+	result.Problems, result.Silent = len(problems), encrypted.Silent
 	gate, unenforced := a.policies.status()
 	if len(self.PodCIDRs) > 0 {
 		// The gate of the policies opens after that of the encryption, so it serves both.

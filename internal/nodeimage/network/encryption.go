@@ -76,6 +76,7 @@ type encryptionState struct {
 	Plain    []node // the nodes for direct routes and the tunnel
 	MTU      int    // for new Pods; 0 unless encryption is required
 	Gate     string
+	Silent   string // the first node that does not answer
 	Problems []string
 	Err      error // only if encryption is required
 }
@@ -99,12 +100,15 @@ func (e *encryptor) ensure(self node, nodes []node, current []route, mtu int) en
 	}
 	state.Routes = plan.routes(link, e.sizes.size)
 	silent, allAnswer := e.sizes.unanswered()
-	switch state.Problems = append(state.Problems, silent...); {
+	if state.Problems = append(state.Problems, silent...); len(silent) > 0 {
+		state.Silent = slices.Min(silent)
+	}
+	switch {
 	case err != nil:
 		own.Problem, state.Problems = fmt.Sprintf("%.300s", err), append(state.Problems, err.Error())
 	case e.required():
-	case len(silent) > 0:
-		own.Problem = slices.Min(silent)
+	case state.Silent != "":
+		own.Problem = state.Silent
 	case !allAnswer || !plan.Complete:
 		own.Problem = waitsForOthers
 	}

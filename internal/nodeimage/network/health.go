@@ -24,6 +24,7 @@ type reconcileResult struct {
 	Ready          bool
 	Err            error
 	Outage         string // a fault of the node that the agent cannot repair
+	Silent         string // a node that does not answer through WireGuard, which may explain a failed check
 }
 
 // health serves /healthz (the agent reconciles), /readyz (the network of this node is complete and works) and
@@ -68,7 +69,12 @@ func (h *health) report(problem string) {
 	h.failedCheck = problem
 }
 
-func (h *health) outage() string { return cmp.Or(h.totals.Outage, h.failedCheck) }
+func (h *health) outage() string {
+	if h.totals.Outage == "" && h.failedCheck != "" && h.totals.Silent != "" {
+		return h.failedCheck + " (" + h.totals.Silent + ")"
+	}
+	return cmp.Or(h.totals.Outage, h.failedCheck)
+}
 
 // handler returns the handler of the three paths.
 func (h *health) handler() http.Handler {
