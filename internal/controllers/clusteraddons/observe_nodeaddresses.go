@@ -25,9 +25,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
-// servedCondition on a Service says whether it has the addresses of the nodes, or why it has none.
-const servedCondition = "slipway.dev/Served"
-
 // NodeBalancing is the state of the load balancer on the nodes' addresses. All but Served is read only while the Cluster selects it.
 type NodeBalancing struct {
 	// Served are the Services in whose status its controller has fields.
@@ -111,8 +108,9 @@ func (v survey) inspectRefusals(ctx context.Context, found *NodeBalancing) error
 	list := &corev1.ServiceList{}
 	err := v.List(ctx, list, client.MatchingFields{"spec.type": string(corev1.ServiceTypeLoadBalancer)})
 	for _, service := range list.Items {
+		c := meta.FindStatusCondition(service.Status.Conditions, "slipway.dev/Served")
 		// A Service without Pods is the business of its owner.
-		if c := meta.FindStatusCondition(service.Status.Conditions, servedCondition); c != nil && c.Status == metav1.ConditionFalse && c.Reason != "NoNode" {
+		if c != nil && c.Status == metav1.ConditionFalse && c.Reason != "NoNode" {
 			found.Refused = append(found.Refused, "Service "+service.Namespace+"/"+service.Name+" gets no address: "+addons.Excerpt(c.Message))
 		}
 	}
