@@ -20,7 +20,7 @@ const (
 //go:embed encryption.yaml
 var keysManifest string
 
-// WithEncryption returns the objects named KeysName, and those of Manifest with an agent in a mode of encryption. ranges are those of Pods.
+// WithEncryption returns the objects named KeysName, and Manifest's objects with an agent in a mode of encryption. ranges are the Pods'.
 func WithEncryption(mode string, ranges []string, policies bool) string {
 	// Clusters that encrypt from the start get no other manifest, so this one has all mounts.
 	base, args := strings.Replace(manifest, Image(), EncryptionImage, 1), ""

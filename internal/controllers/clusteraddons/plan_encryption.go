@@ -25,7 +25,7 @@ import (
 // keysRecheck is for the annotations of Nodes, which cause no events.
 const keysRecheck = 2 * time.Second
 
-// limitKinds are those of the policy that limits the agents' right to write Nodes.
+// limitKinds are the policy and the binding that limit the agents' right to write Nodes.
 var limitKinds = []schema.GroupVersionKind{
 	{Group: "admissionregistration.k8s.io", Version: "v1", Kind: "ValidatingAdmissionPolicy"},
 	{Group: "admissionregistration.k8s.io", Version: "v1", Kind: "ValidatingAdmissionPolicyBinding"},
@@ -34,7 +34,7 @@ var limitKinds = []schema.GroupVersionKind{
 // encryption is the next state of the agents.
 type encryption struct {
 	step
-	// mode is empty for agents that know nothing of it.
+	// mode is empty for agents without the flag.
 	mode string
 	// holds keeps a new cluster from getting agents that do not encrypt.
 	holds bool
@@ -81,7 +81,7 @@ func planEncryption(s Snapshot) encryption {
 			mode = running
 		}
 	}
-	// leave goes on when no Node has one of the modes any more.
+	// leave continues when no Node has one of the modes any more.
 	leave := func(next string, modes ...string) encryption {
 		if at := slices.IndexFunc(s.Nodes, hasMode(modes...)); at >= 0 {
 			return encryption{step: waitIn(addons.Changing, "the agent of Node "+s.Nodes[at].Name+" has yet to stop encrypting", keysRecheck), mode: mode}
@@ -164,7 +164,7 @@ func podRanges(s Snapshot) (ranges []string) {
 	return ranges
 }
 
-// encrypting has the right to write Nodes only while its policy and the policy's binding exist. Each of them owns one half of the right, so
+// encrypting includes the role for writing Nodes only while its policy and the policy's binding exist. Each of them owns one half of the right, so
 // that it also goes with them while no controller runs.
 func (a addon) encrypting(s Snapshot, mode string, enforces bool) (objects []*unstructured.Unstructured) {
 	owners := map[string]metav1.OwnerReference{}

@@ -44,7 +44,7 @@ func emptyWireGuard(link netlink.Link) error {
 		err = errors.Join(err, netlink.LinkSetDown(link))
 	}
 	for _, address := range addresses {
-		if failure := netlink.AddrDel(link, &address); !errors.Is(failure, unix.EADDRNOTAVAIL) { // those of IPv6 have gone with the link
+		if failure := netlink.AddrDel(link, &address); !errors.Is(failure, unix.EADDRNOTAVAIL) { // a link that is down has no IPv6 addresses
 			err = errors.Join(err, failure)
 		}
 	}

@@ -30,7 +30,7 @@ type Firewall struct {
 	Encrypt bool `json:",omitempty"`
 }
 
-// Digest identifies the rules. Encrypt shows only in the ports, so that the digests of other clusters are those of earlier versions.
+// Digest identifies the rules. Encrypt shows only in the ports, so that other clusters keep their digests.
 func (f Firewall) Digest() string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "{%v %v %v %v %v} %v", f.Nodes, f.Pods, f.API, f.Open, f.Close, f.Ports())))
 }

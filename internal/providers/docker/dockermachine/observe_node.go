@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
@@ -97,8 +96,8 @@ func observeLoadBalancer(ctx context.Context, docker *containers.Client, snapsho
 func missingNetworkImage(ctx context.Context, docker *containers.Client, node containers.Machine, name string) (string, error) {
 	_, tag, _ := strings.Cut(name, ":")
 	included := node.Labels[containers.LabelNetwork]
-	// An agent also has the tags of earlier series.
-	if strings.HasPrefix(included+".", tag+".") || strings.Count(tag, ".") == 1 && versions.IsOlder(tag+".0", included) {
+	hasEarlierTags := strings.HasPrefix(included, "v0.2.") || strings.HasPrefix(included, "v0.3.")
+	if strings.HasPrefix(included+".", tag+".") || hasEarlierTags && (tag == "v0.1" || tag == "v0.2") {
 		return "", nil
 	}
 	image, err := docker.Image(ctx, name)

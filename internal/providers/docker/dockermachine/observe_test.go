@@ -110,6 +110,7 @@ func TestNetworkImage(t *testing.T) {
 		"own image":                     {label: "v0.1.0", engine: true},
 		"own image, same minor version": {label: "v0.1", engine: true},
 		"own image with both tags":      {label: "v0.2.0", engine: true},
+		"own image with all tags":       {label: "v0.3.0", engine: true},
 		"older own image":               {label: "v0.0.9", engine: true, want: image, looks: 1},
 		"newer own image":               {label: "v0.10.0", engine: true, want: image, looks: 1},
 		"foreign image":                 {engine: true, want: image, looks: 1},
