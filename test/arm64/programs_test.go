@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-project/slipway/test/buildtest"
 )
 
-// emulator is called directly, so the kernel needs no entry in binfmt_misc.
-const emulator = "qemu-aarch64-static"
+// emulator is called directly, so the kernel needs no entry in binfmt_misc. It is found before a test empties the PATH.
+var emulator, noEmulator = exec.LookPath("qemu-aarch64-static")
 
 // findPackage returns the file of make dist whose name matches a pattern.
 func findPackage(t *testing.T, pattern string) string {
@@ -32,6 +32,7 @@ func findPackage(t *testing.T, pattern string) string {
 	if dist == "" || runtime.GOARCH != "amd64" {
 		t.Skip("needs the packages for arm64: run make e2e-long SHARD=arm64 on amd64")
 	}
+	buildtest.Succeed(t, noEmulator)
 	found, err := filepath.Glob(filepath.Join(dist, pattern))
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%s has the packages %q, %v; run: make dist ARCH=arm64", dist, found, err)
