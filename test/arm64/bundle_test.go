@@ -32,7 +32,7 @@ import (
 	"github.com/slipway-project/slipway/test/programs"
 )
 
-// The package and Debian's programs are real. The package's pause stands in for each program of the official releases.
+// The package and Debian's programs are real. Each program of the official releases is a copy of the package's pause.
 func TestBundleWithoutGo(t *testing.T) {
 	dir, version := unpack(t)
 	binaries, home := programs.Binaries(t), t.TempDir()
