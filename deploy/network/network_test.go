@@ -39,8 +39,9 @@ func TestPolicies(t *testing.T) {
 		WithoutPolicies(): "slipway.dev/network:v0.2 [] 128Mi [nodes] /etc/cni/net.d /etc/kubernetes/kubelet.conf",
 		WithPolicies(): "slipway.dev/network:v0.2 [--network-policies] 512Mi [namespaces pods] [networkpolicies] [nodes] " +
 			"/var/lib/cni/results /run/slipway-network /etc/cni/net.d /etc/kubernetes/kubelet.conf",
-		strings.TrimPrefix(WithEncryption("required", []string{"10.0.0.0/16", "fd00::/56"}, true), keysManifest+"---\n"): "slipway.dev/network:v0.3 " +
-			"[--network-policies --encryption=required --pod-ranges=10.0.0.0/16,fd00::/56] 512Mi [namespaces pods] [networkpolicies] [nodes] " +
+		strings.TrimPrefix(WithEncryption("required", []string{"10.0.0.0/16", "fd00::/56"}, []string{"10.1.0.0/16"}, true), keysManifest+"---\n"): "" +
+			"slipway.dev/network:v0.3 [--network-policies --encryption=required --pod-ranges=10.0.0.0/16,fd00::/56 --service-ranges=10.1.0.0/16] " +
+			"512Mi [namespaces pods] [networkpolicies] [nodes] " +
 			"/run/slipway-network /run/wireguard /var/lib/cni/slipway-network /var/lib/cni/results /proc/sys/net:/run/sysctl-net /etc/cni/net.d " +
 			"/etc/kubernetes/kubelet.conf",
 	} {

@@ -68,7 +68,7 @@ func TestLifeOfEncryption(t *testing.T) {
 	publish("")
 	e.agentsHave("[]")
 	e.await("", addons.Reported...)
-	for _, object := range parse(network.WithEncryption("", nil, false))[:4] {
+	for _, object := range parse(network.WithEncryption("", nil, nil, false))[:4] {
 		e.expect(false, object, "")
 	}
 

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
@@ -155,8 +156,10 @@ func awaitNodes(s Snapshot, modes ...string) step {
 	return step{entry: addons.Entry{State: addons.Installed}}
 }
 
-func podRanges(s Snapshot) (ranges []string) {
-	for _, text := range fixed.Network(s.Cluster).Pods.CIDRBlocks {
+func podRanges(s Snapshot) []string { return validRanges(fixed.Network(s.Cluster).Pods) }
+
+func validRanges(given clusterv1.NetworkRanges) (ranges []string) {
+	for _, text := range given.CIDRBlocks {
 		if block, err := netip.ParsePrefix(strings.TrimSpace(text)); err == nil {
 			ranges = append(ranges, block.Masked().String())
 		}
@@ -175,7 +178,7 @@ func (a addon) encrypting(s Snapshot, mode string, enforces bool) (objects []*un
 			}
 		}
 	}
-	for _, object := range parse(network.WithEncryption(mode, podRanges(s), enforces)) {
+	for _, object := range parse(network.WithEncryption(mode, podRanges(s), validRanges(fixed.Network(s.Cluster).Services), enforces)) {
 		if object.GetName() == network.KeysName && strings.HasPrefix(object.GetKind(), "ClusterRole") {
 			if len(owners) < len(limitKinds) {
 				continue

@@ -24,7 +24,7 @@ type APIServers struct {
 	// Name and Port are the cluster's endpoint.
 	Name string
 	Port uint16
-	// Node is the address of this host, and Servers are those of the control planes.
+	// Node is the address of this host, and Servers are the control planes.
 	Node    netip.Addr
 	Servers []netip.Addr
 }

@@ -33,9 +33,9 @@ const (
 )
 
 type encryptionOptions struct {
-	mode             string
-	podRanges        []netip.Prefix
-	stateDir, socket string
+	mode                     string
+	podRanges, serviceRanges []netip.Prefix
+	stateDir, socket         string
 }
 
 func (o *encryptionOptions) register(f *flag.FlagSet) {
@@ -45,18 +45,23 @@ func (o *encryptionOptions) register(f *flag.FlagSet) {
 		}
 		return nil
 	})
-	f.Func("pod-ranges", "the cluster's ranges of Pods, with commas; with encryption, no packet for them leaves the node in plain text", func(list string) error {
+	f.Func("pod-ranges", "the cluster's ranges of Pods, with commas; with encryption, no packet for them leaves the node in plain text", rangesInto(&o.podRanges))
+	f.Func("service-ranges", "the same for the packets of Pods to these ranges of Services", rangesInto(&o.serviceRanges))
+	f.StringVar(&o.stateDir, "state-dir", "/var/lib/cni/slipway-network", "directory for the private key and the last known nodes")
+	f.StringVar(&o.socket, "wireguard-socket", "/run/wireguard/"+wireGuardDevice+".sock", "socket of the host's wireguard-go, if the kernel has no WireGuard")
+}
+
+func rangesInto(ranges *[]netip.Prefix) func(string) error {
+	return func(list string) error {
 		for text := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 			block, err := netip.ParsePrefix(text)
 			if err != nil {
 				return err
 			}
-			o.podRanges = append(o.podRanges, block.Masked())
+			*ranges = append(*ranges, block.Masked())
 		}
 		return nil
-	})
-	f.StringVar(&o.stateDir, "state-dir", "/var/lib/cni/slipway-network", "directory for the private key and the last known nodes")
-	f.StringVar(&o.socket, "wireguard-socket", "/run/wireguard/"+wireGuardDevice+".sock", "socket of the host's wireguard-go, if the kernel has no WireGuard")
+	}
 }
 
 // encryptor reconciles the WireGuard device, and the guard against plain text. Its zero value removes both.
@@ -130,7 +135,11 @@ const waitsForOthers = "it waits for the other nodes"
 // guard lets Pods start only after both of its parts are in place.
 func (e *encryptor) guard(self node, nodes []node) error {
 	ranges := guardedRanges(e.podRanges, nodes)
-	if err := errors.Join(ensureGuardRules(ranges), ensureEncryptionFilter(ranges, self.PodCIDRs, e.required())); err != nil {
+	rules := planGuardRules(ranges, nil)
+	if e.required() {
+		rules = planGuardRules(ranges, e.serviceRanges)
+	}
+	if err := errors.Join(ensureGuardRules(rules), ensureEncryptionFilter(ranges, self.PodCIDRs, e.required())); err != nil {
 		return fmt.Errorf("block plain text: %w", err)
 	}
 	gate := filepath.Join(e.runDir, encryptionGate)
@@ -164,6 +173,7 @@ func (e *encryptor) ensureDevice(self node, plan encryptionPlan, current []route
 		time.AfterFunc(time.Second, e.sizes.changed) // wireguard-go opens its socket after its device
 		return index, fmt.Errorf("set up %s on UDP port %d: %w", wireGuardDevice, wireGuardPort, err)
 	}
+	_ = routeServices(e.serviceRanges, index) // without a route, as for a family that the device lacks, the next rule rejects the packets
 	installed := map[netip.Prefix]int{}
 	for _, r := range current {
 		if r.owned() {

@@ -3,76 +3,15 @@
 package main
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
-	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
 )
 
-const (
-	encryptionTable, podsSet = "slipway-encryption", "pods"
-	// The priorities of the agent's routing rules. The service slipway-firewall of hosts has the same rules at 81 and 82.
-	lookupPriority, rejectPriority = 83, 84
-)
-
-// ensureGuardRules keeps packets for Pods from taking the default route. Unlike routes and nftables, these rules survive a flush of
-// either, and the loss of the device.
-func ensureGuardRules(ranges []netip.Prefix) error {
-	type identity struct {
-		priority int
-		dst      netip.Prefix
-	}
-	have, err := netlink.RuleList(netlink.FAMILY_ALL)
-	if errors.Is(err, unix.EOPNOTSUPP) && len(ranges) == 0 { // a kernel without policy routing
-		return nil
-	} else if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-		return fmt.Errorf("list routing rules: %w", err)
-	}
-	var errs []error
-	present := map[identity]bool{}
-	for _, r := range have {
-		if dst, ok := prefixOf(r.Dst); ok && r.Protocol == routeProtocol && (r.Priority == lookupPriority || r.Priority == rejectPriority) {
-			present[identity{r.Priority, dst}] = true
-		}
-	}
-	for _, block := range ranges {
-		for _, priority := range []int{lookupPriority, rejectPriority} {
-			if !present[identity{priority, block}] {
-				errs = append(errs, netlink.RuleAdd(guardRule(priority, block)))
-			}
-		}
-	}
-	for _, priority := range []int{rejectPriority, lookupPriority} {
-		for r := range present {
-			if r.priority == priority && !slices.Contains(ranges, r.dst) {
-				errs = append(errs, netlink.RuleDel(guardRule(priority, r.dst)))
-			}
-		}
-	}
-	if err := cmp.Or(errs...); err != nil {
-		return fmt.Errorf("write routing rules: %w", err)
-	}
-	return nil
-}
-
-func guardRule(priority int, block netip.Prefix) *netlink.Rule {
-	rule := netlink.NewRule()
-	rule.Priority, rule.Protocol = priority, routeProtocol
-	rule.Dst = &net.IPNet{IP: block.Addr().AsSlice(), Mask: net.CIDRMask(block.Bits(), block.Addr().BitLen())}
-	if priority == lookupPriority {
-		rule.Table, rule.SuppressPrefixlen = unix.RT_TABLE_MAIN, max(block.Bits()-1, 0)
-	} else {
-		rule.Type = unix.FR_ACT_UNREACHABLE
-	}
-	return rule
-}
+const encryptionTable, podsSet = "slipway-encryption", "pods"
 
 // ensureEncryptionFilter writes a table for each family of the ranges. own are the ranges of this node.
 func ensureEncryptionFilter(ranges, own []netip.Prefix, required bool) error {

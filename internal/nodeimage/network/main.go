@@ -5,7 +5,7 @@
 // the kernel's main table, the VXLAN devices slipway-vx4 and slipway-vx6, and the nftables tables
 // slipway-network, slipway-tunnel and slipway-policies. The reference CNI plugins connect the pods.
 // The agent restores lost rules and routes of these plugins and of kube-proxy, and is not ready while Services or DNS fail on its node.
-// With --encryption it owns the device slipway-wg, the table slipway-encryption and two routing rules, and writes one annotation of its Node.
+// With --encryption it owns the device slipway-wg, the table slipway-encryption and routing rules, and writes one annotation of its Node.
 //
 // It needs the host's network, the capability NET_ADMIN, write access to the CNI configuration
 // directory, and a service account that can get, list and watch nodes. With --network-policies it also

@@ -24,7 +24,7 @@ import (
 const serverCheckLimit = 3 * time.Second
 
 // WithServers makes a kubeconfig work without DNS if the cluster's endpoint is of the type Name. It adds a context for each control plane.
-// The current context keeps the name only if that leads to the cluster from here; else the note says which server it has.
+// The current context keeps the name only if that leads to the cluster from here; else the note names its server.
 func WithServers(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, text []byte) (_ []byte, note string) {
 	infrastructure, reference := &hostsv1.HostCluster{}, cluster.Spec.InfrastructureRef
 	if reference.Kind != hostsv1.HostClusterKind || c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: reference.Name}, infrastructure) != nil {

@@ -30,7 +30,7 @@ func (h hostCluster) Get(_ context.Context, _ client.ObjectKey, into client.Obje
 	return yaml.Unmarshal([]byte(h.text), into)
 }
 
-// Addresses stand for names here, so that the test asks no DNS server. Only 127.0.0.1 answers.
+// The names are addresses here, so that the test asks no DNS server. Only 127.0.0.1 answers.
 func TestWithServers(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()

@@ -19,7 +19,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
-// named has a cluster whose endpoint is a name, for a user who may not read Hosts.
+// named has a cluster whose endpoint is a name, and refuses to list Hosts.
 type named struct{ port string }
 
 func (n named) Get(_ context.Context, _ client.ObjectKey, into client.Object, _ ...client.GetOption) error {

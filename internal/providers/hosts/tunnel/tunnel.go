@@ -63,7 +63,7 @@ type way struct {
 	hosts    []hostsv1.Host
 	// mayRoute is true if the endpoint is tried directly when SSH fails. That would not distinguish two sites.
 	mayRoute bool
-	// direct is true for a name without a jump host. servers are those behind a name.
+	// direct is true for a name without a jump host. servers are the control planes behind a name.
 	direct  bool
 	servers []hostsv1.APIServer
 }
