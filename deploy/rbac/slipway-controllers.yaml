@@ -2618,6 +2618,7 @@ spec:
       "slipway.dev/update-strategy": {"role": "setting", "on": "KubeadmControlPlane, MachineDeployment", "pattern": "^(|Replace|InPlaceIfPossible|InPlaceOnly)$", "type": "Replace, InPlaceIfPossible or InPlaceOnly", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(update-.{6,10}|.{6,10}trategy)$"},
       "slipway.dev/default-health-check": {"role": "setting", "on": "MachineHealthCheck", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(default-h.{8,14}|.{8,14}lth-check)$"},
       "slipway.dev/share-with-namespaces": {"role": "setting", "on": "Secret", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(share-with.{8,14}|.{8,14}namespaces)$"},
+      "slipway.dev/public-address": {"role": "setting", "on": "Node", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(public.{6,10}|.{6,10}ddress)$"},
       "slipway.dev/retry": {"role": "request", "on": "Cluster, ClusterClass, KubeadmControlPlane, MachineDeployment, MachinePool, MachineHealthCheck, HelmChartProxy, HelmReleaseProxy, MaintenancePolicy, Host", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(re.{2,4}|.{2,4}ry)$"},
       "etcd.slipway.dev/snapshot-request": {"role": "request", "on": "Cluster", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(snapsho.{6,12}|.{6,12}request)$"},
       "maintenance.slipway.dev/open-until": {"role": "request", "on": "Cluster", "pattern": "^(|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]{8,}(Z|[-+][0-9:]{5}))$", "type": "a time such as 2027-01-31T18:00:00Z", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(open.{4,8}|.{4,8}ntil)$"},
@@ -2667,7 +2668,8 @@ spec:
       "slipway.dev/kinds", "slipway.dev/unfinished", "slipway.dev/loopback-port",
       "slipway.dev/overrides", "slipway.dev/provider-state", "slipway.dev/settings",
       "slipway.dev/nodes-version", "slipway.dev/program", "slipway.dev/cordoned-for-update",
-      "slipway.dev/scale-down-held", "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
+      "slipway.dev/scale-down-held", "slipway.dev/wireguard", "slipway.dev/addon-revision",
+      "slipway.dev/spread-attempts"]))
     name: unknown
 ---
 apiVersion: admissionregistration.k8s.io/v1
