@@ -45,6 +45,8 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Wait(clusterv1.ConnectionDownReason, s.ConnectionError).RecheckAt(s.Now.Add(waitRecheck))
 	case s.ReadError != "":
 		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).RecheckAt(s.Now.Add(waitRecheck))
+	case hasLostRecord(s):
+		return plan.Wait("WaitingForSettings", "the Cluster has lost the record of its settings, which returns in a moment").RecheckAt(s.Now.Add(waitRecheck))
 	}
 	last, report := addons.ReportOf(s.Cluster), addons.Report{Request: addons.RequestOf(s.Cluster), Addons: map[string]addons.Entry{}}
 	var actions, refused, healing []plan.Action

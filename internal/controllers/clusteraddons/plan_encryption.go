@@ -94,6 +94,11 @@ func planEncryption(s Snapshot) encryption {
 	switch {
 	case !wanted && (mode == "" || found.Rival != ""):
 		return encryption{}
+	case !wanted && !slices.ContainsFunc(s.Nodes, hasPublished): // no agent has started, perhaps for lack of the image
+		return encryption{step: waitIn(addons.Changing, "", keysRecheck)}
+	case wanted && mode != addons.EncryptionRequired && found.Rival == "" && slices.ContainsFunc(s.Nodes, hasMode(addons.EncryptionRequired)):
+		// A rollback of the DaemonSet, or a change of mind, has begun the way to plain text.
+		return encryption{step: waitIn(addons.Changing, "", keysRecheck), mode: addons.EncryptionRequired}
 	case mode == "" || found.Rival != "":
 		return beginEncryption(s)
 	case wanted && mode == addons.EncryptionRequired:
@@ -110,6 +115,8 @@ func planEncryption(s Snapshot) encryption {
 	}
 	return leave("", addons.EncryptionOptional, addons.EncryptionRequired)
 }
+
+func hasPublished(node corev1.Node) bool { return addons.WireGuardOf(&node).Mode != "" }
 
 // beginEncryption requires it at once if no Pod has had a network yet.
 func beginEncryption(s Snapshot) encryption {
@@ -145,7 +152,7 @@ func awaitNodes(s Snapshot, modes ...string) step {
 		case published.Problem == addons.WaitsForOthers:
 			waiting = cmp.Or(waiting, "Node "+node.Name+" has yet to hear from all others")
 		case published.Problem != "":
-			return waitIn(addons.Lacking, fmt.Sprintf("Node %s: %s", node.Name, addons.Excerpt(published.Problem)), keysRecheck)
+			return waitIn(addons.Lacking, fmt.Sprintf("Node %s: %s", node.Name, addons.Excerpt(published.Problem)), waitRecheck)
 		case published.Key == "" || !slices.Contains(modes, published.Mode):
 			behind = cmp.Or(behind, "the agent of Node "+node.Name+" has yet to switch")
 		}

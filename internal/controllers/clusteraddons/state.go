@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -39,6 +40,14 @@ func hold(cluster *clusterv1.Cluster) *plan.Decision {
 		return new(plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, "the API server of the workload cluster has not answered yet"))
 	}
 	return nil
+}
+
+// hasLostRecord is true after kubectl replace, if parts run that only the record selects. They would otherwise be removed before it returns.
+func hasLostRecord(s Snapshot) bool {
+	onNodeAddresses := slices.ContainsFunc(s.Addons[addons.LoadBalancer].Objects, func(object metav1.PartialObjectMetadata) bool {
+		return object.Name == addons.NodeBalancer
+	})
+	return s.Cluster.Annotations[keys.AppliedAnnotation] == "" && (s.Addons[addons.Policies].Agents.Mode != "" || onNodeAddresses)
 }
 
 // due returns the add-ons to work on.
