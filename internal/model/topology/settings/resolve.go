@@ -14,6 +14,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
@@ -45,6 +46,9 @@ func Resolve(all []configv1.ClusterSettings, cluster *clusterv1.Cluster) (Values
 	return merged, cmp.Or(chosen.firstConflict(), checkNetwork(values[effective.Provider], cluster), checkAddresses(values[effective.Addresses], cluster))
 }
 
+// namedEndpoint is the field of a line in the record of a Cluster that began with an endpoint of the type Name.
+const namedEndpoint = "endpointType"
+
 func isOfClass(value Value) bool { return strings.HasPrefix(value.Source, clusterv1.ClusterClassKind) }
 
 // classDefaults of a first version are for new Clusters only, so a running one that changes to such a class gets nothing.
@@ -61,7 +65,9 @@ func classDefaults(cluster *clusterv1.Cluster) Values {
 	if builtin.Latest(name) == builtin.Hosts {
 		values[effective.Addons], values[effective.ClosePorts] = of("storage,metrics"), of("true")
 	}
-	if builtin.HasNamedEndpoint(cluster) {
+	// The endpoint of a running Cluster cannot change, so an edit of the variable must not switch its encryption.
+	if _, recorded := Recorded(cluster)[namedEndpoint]; recorded && !isNew || builtin.HasNamedEndpoint(cluster) && (isNew || !HasRecord(cluster)) {
+		values[namedEndpoint] = of(string(hostsv1.EndpointName))
 		values[effective.Addons], values[effective.NodeAddresses], values[effective.Encrypt] = of("storage,load-balancer,metrics"), of("true"), of("true")
 	}
 	network, labelled := cluster.Labels[hosts.NetworkLabel]
