@@ -104,14 +104,20 @@ func (t *tool) getKubeconfig(ctx context.Context, flags kubeconfigFlags, name st
 	if err != nil {
 		return err
 	}
-	var note string
-	if request.Kubeconfig, note = kubeconfigs.WithServers(ctx, m.client, cluster, request.Kubeconfig); note != "" {
-		t.printNote("%s", note)
+	if !flags.personal {
+		request.Kubeconfig = t.withNote(kubeconfigs.WithServers(ctx, m.client, cluster, request.Kubeconfig))
 	}
 	if flags.merge {
 		return t.mergeKubeconfig(ctx, request)
 	}
 	return t.printKubeconfig(flags.certificate.Cluster, request.Kubeconfig, flags.output, request.File)
+}
+
+func (t *tool) withNote(kubeconfig []byte, note string) []byte {
+	if note != "" {
+		t.printNote("%s", note)
+	}
+	return kubeconfig
 }
 
 func (t *tool) printKubeconfig(cluster client.ObjectKey, text []byte, output format, file string) error {

@@ -100,6 +100,8 @@ func (t *tool) personalKubeconfig(ctx context.Context, flags kubeconfigFlags) (t
 	}
 	subject := credential.Leaf().Subject
 	t.printNote("you are %s in the group %s.", subject.CommonName, strings.Join(subject.Organization, ", "))
-	text, err = profile.Kubeconfig(credential.Endpoint)
-	return text, profile.Variant(), err
+	if text, err = profile.Kubeconfig(credential.Endpoint); err != nil {
+		return nil, "", err
+	}
+	return t.withNote(kubeconfigs.AddServers(ctx, text, credential.Endpoint.Servers)), profile.Variant(), nil
 }

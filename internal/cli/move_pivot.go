@@ -81,6 +81,10 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 	if err != nil {
 		return withWayBack(ctx, err, source, key)
 	}
+	if name := target.config.ServerName; name != "" && kubeconfig != nil {
+		source.warn(fmt.Sprintf("%s gets the present addresses of the control planes, because %s has no working DNS record. After you replace them, "+
+			"put a new one into its field server.", flags.file, name))
+	}
 	p := newProgress(t.err, t.now)
 	options, err := t.pivotOptions(source, target, key, flags, p)
 	if err != nil {

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -142,7 +143,7 @@ func (t *tool) newReview(ctx context.Context, m *managementCluster, flags applyF
 				t.printNote("objects have changed meanwhile, so a new plan follows.")
 			}
 			shown = true
-			return t.showForecast(proposal.Forecast, flags.planFlags)
+			return cmp.Or(t.showForecast(proposal.Forecast, flags.planFlags), proposal.CheckEndpoints())
 		},
 		ReadTree: func(key client.ObjectKey) (clustertree.Tree, error) { return m.treeReader(key)(ctx) },
 		Prepare:  func(proposal *changes.Proposal) error { return t.provideForPlan(ctx, m, flags, proposal) },

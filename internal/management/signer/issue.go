@@ -17,8 +17,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/credentials/personal"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 // issue takes only the key from the user's request into the certificate. Users without a right to read Secrets see its errors.
@@ -91,7 +93,8 @@ func (s *Signer) longestLifetime(ctx context.Context, sender certificatesv1.Cert
 }
 
 func (s *Signer) readCluster(ctx context.Context, key client.ObjectKey) (*workloadCluster, error) {
-	if err := s.Client.Get(ctx, key, &clusterv1.Cluster{}); apierrors.IsNotFound(err) {
+	object := &clusterv1.Cluster{}
+	if err := s.Client.Get(ctx, key, object); apierrors.IsNotFound(err) {
 		return nil, errors.New("it is not in this management cluster; after a move or a pivot, get a new personal kubeconfig from the target")
 	} else if err != nil {
 		return nil, fmt.Errorf("read the Cluster: %w", err)
@@ -108,6 +111,11 @@ func (s *Signer) readCluster(ctx context.Context, key client.ObjectKey) (*worklo
 	}
 	if cluster.config, err = s.WorkloadConfig(text); err != nil {
 		return nil, fmt.Errorf("Secret %s has no usable kubeconfig yet; see: %s", kubeconfig.Name, cluster.why())
+	}
+	if reference := object.Spec.InfrastructureRef; reference.Kind == hostsv1.HostClusterKind {
+		infrastructure := &hostsv1.HostCluster{}
+		_ = s.Client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: reference.Name}, infrastructure) // without it, the user gets only the name
+		cluster.servers = hosts.ServersBehind(infrastructure, cluster.config.Host)
 	}
 	authority, err := s.readSecret(ctx, key.Namespace, credentials.SecretName(key.Name, credentials.ClusterCA))
 	if err != nil {

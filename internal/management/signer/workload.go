@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/credentials/personal"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -38,6 +39,7 @@ type workloadCluster struct {
 	// config is the administrator's.
 	config    *rest.Config
 	authority credentials.Pair
+	servers   []hostsv1.APIServer
 }
 
 func (w *workloadCluster) why() string {
@@ -50,7 +52,7 @@ func (w *workloadCluster) sign(user string, role personal.Role, key crypto.Publi
 
 // endpoint omits the proxy, which is for the controllers and may have a password.
 func (w *workloadCluster) endpoint() personal.Endpoint {
-	endpoint := personal.Endpoint{TLSServerName: w.config.ServerName, Authorities: w.config.CAData}
+	endpoint := personal.Endpoint{TLSServerName: w.config.ServerName, Authorities: w.config.CAData, Servers: w.servers}
 	if server, err := url.Parse(w.config.Host); err == nil {
 		server.User = nil
 		endpoint.Server = server.String()

@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
 // mostAPIServers is the limit of the HostCluster's status.
@@ -37,26 +38,40 @@ func nameOfHost(name string, all []hostsv1.Host) string {
 	return ""
 }
 
-// noCarrier refuses a virtual IP that is in the network of no Host. It waits until all Hosts have reported their addresses.
+// NoCarrier begins the refusal of a virtual IP that is in the network of no Host.
+const NoCarrier = "no Host can carry the virtual IP"
+
+// noCarrier refuses nothing while a Host may still report a fitting address.
 func noCarrier(cluster *clusterv1.Cluster, virtual netip.Addr, all []hostsv1.Host) string {
+	all = slices.DeleteFunc(slices.Clone(all), func(host hostsv1.Host) bool {
+		return host.Status.State == hostsv1.HostUnreachable && !NodeAddress(host.Status.System).IsValid()
+	})
 	if len(all) == 0 || slices.ContainsFunc(all, func(host hostsv1.Host) bool {
 		near := addressNear(host.Status.System, virtual)
 		return !NodeAddress(host.Status.System).IsValid() || near.IsValid() && !near.IsSingleIP()
 	}) {
 		return ""
 	}
-	return fmt.Sprintf("no Host can carry the virtual IP %s, because none has a network with that address. Choose a free address of their network, or %s",
-		virtual, NameAdvice(cluster))
+	return fmt.Sprintf("%s %s, because none has a network with that address. Choose a free address of their network, or %s",
+		NoCarrier, virtual, nameAdvice(cluster))
 }
 
-// NameAdvice has the lines that give a new Cluster an endpoint of the type Name.
-func NameAdvice(cluster *clusterv1.Cluster) string {
+// nameAdvice has the lines that give a new Cluster an endpoint of the type Name.
+func nameAdvice(cluster *clusterv1.Cluster) string {
 	name := "api." + cluster.Name + ".internal"
 	lines := fmt.Sprintf(`"endpointType: Name" and "controlPlaneEndpoint: {host: %s}" in the spec of the HostCluster`, name)
 	if cluster.Spec.Topology.IsDefined() {
 		lines = fmt.Sprintf(`"- {name: endpoint, value: %s}" and "- {name: endpointType, value: Name}" under spec.topology.variables`, name)
 	}
 	return fmt.Sprintf("give servers with one routed address each a name: write %s, or use --endpoint %s", lines, name)
+}
+
+// ServersBehind returns the control planes behind the server of a kubeconfig; none unless that is an endpoint of the type Name.
+func ServersBehind(infrastructure *hostsv1.HostCluster, server string) []hostsv1.APIServer {
+	if endpoint := infrastructure.Spec.ControlPlaneEndpoint; server != credentials.ServerURL(endpoint.Host, endpoint.Port) {
+		return nil
+	}
+	return infrastructure.Status.APIServers
 }
 
 // APIServers returns the control planes of a cluster, sorted by the names of their Hosts. They count from their claim on, because the

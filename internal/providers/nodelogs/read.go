@@ -36,7 +36,9 @@ echo "` + sinceMark + `$(date -u -d "@${SLIPWAY_SINCE:-0}" +%Y-%m-%dT%H:%M:%S)"`
 var units = map[string][]string{
 	Kubelet:    {"--unit=kubelet"},
 	Containerd: {"--unit=containerd"},
-	Agent:      {"--unit=slipway-host-job", "--unit=slipway-endpoint", "--unit=" + protocol.UpdateUnit, "--unit=" + protocol.FailoverUnit},
+	Agent: {
+		"--unit=slipway-host-job", "--unit=slipway-endpoint", "--unit=" + protocol.UpdateUnit, "--unit=" + protocol.FailoverUnit, "--unit=" + protocol.APIUnit,
+	},
 }
 
 // read ends at the first failure. A machine that runs no commands may show the cause on its console.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -63,8 +64,10 @@ func checkEndpoint(ctx context.Context, question Question) error {
 	if question.Endpoint == "" {
 		return nil
 	}
-	server := "https://" + question.Endpoint
-	if err := connect(ctx, server, proxies.ForServer(server)); err != nil {
+	try := func(address string) error {
+		return connect(ctx, "https://"+address, proxies.ForServer("https://"+address))
+	}
+	if err := try(question.Endpoint); err != nil && !slices.ContainsFunc(question.Substitutes, func(other string) bool { return try(other) == nil }) {
 		return fmt.Errorf("the target's controllers do not reach its endpoint %s: %w; check routes, firewalls, and their HTTPS_PROXY and NO_PROXY",
 			question.Endpoint, err)
 	}

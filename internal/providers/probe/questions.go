@@ -57,6 +57,8 @@ type Question struct {
 	ManagementID string `json:"managementID,omitempty"`
 	// Endpoint is the HOST:PORT that must accept a connection; may be empty.
 	Endpoint string `json:"endpoint,omitempty"`
+	// Substitutes are the other control planes behind an endpoint that is a name. One that accepts is enough.
+	Substitutes []string `json:"substitutes,omitempty"`
 	// Unmanaged is true if no other management cluster may have the cluster. For one in memory, nothing may then listen at Listener.
 	Unmanaged bool   `json:"unmanaged,omitempty"`
 	Listener  string `json:"listener,omitempty"`

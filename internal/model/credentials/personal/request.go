@@ -23,6 +23,8 @@ import (
 	certificatesv1 "k8s.io/api/certificates/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
 const (
@@ -54,6 +56,8 @@ type Endpoint struct {
 	Server        string `json:"server"`
 	TLSServerName string `json:"tlsServerName,omitempty"`
 	Authorities   []byte `json:"authorities,omitempty"`
+	// Servers are the control planes behind a name. The personal roles cannot read them in the HostCluster.
+	Servers []hostsv1.APIServer `json:"servers,omitempty"`
 }
 
 // Spec puts the whole request into fields that cannot change later. user is the sender's name in the management cluster.

@@ -7,51 +7,67 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net"
 	"net/http"
+	"net/http/httptrace"
+	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 const serverCheckLimit = 3 * time.Second
 
-// WithServers makes a kubeconfig work without DNS if the cluster's endpoint is of the type Name. It adds a context for each control plane.
-// The current context keeps the name only if that leads to the cluster from here; else the note names its server.
+// WithServers is AddServers for the administrator's kubeconfig of a Cluster. A server that the user has put into the Secret stays.
 func WithServers(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, text []byte) (_ []byte, note string) {
 	infrastructure, reference := &hostsv1.HostCluster{}, cluster.Spec.InfrastructureRef
 	if reference.Kind != hostsv1.HostClusterKind || c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: reference.Name}, infrastructure) != nil {
 		return text, ""
 	}
-	endpoint, servers := infrastructure.Spec.ControlPlaneEndpoint, infrastructure.Status.APIServers
+	parsed, _ := credentials.ParseKubeconfig(text) // an invalid one has no server
+	return AddServers(ctx, text, hosts.ServersBehind(infrastructure, parsed.Server))
+}
+
+// AddServers makes a kubeconfig work without DNS if the cluster's endpoint is of the type Name. It adds a context for each control plane.
+// The current context keeps the name if that leads to the cluster from here; else the note names its server.
+func AddServers(ctx context.Context, text []byte, servers []hostsv1.APIServer) (_ []byte, note string) {
 	config, err := clientcmd.Load(text)
 	if err != nil || len(servers) == 0 || config.Contexts[config.CurrentContext] == nil {
 		return text, ""
 	}
 	current := config.Contexts[config.CurrentContext]
-	named := config.Clusters[current.Cluster]
-	if named == nil || named.ProxyURL != "" || named.Server != credentials.ServerURL(endpoint.Host, endpoint.Port) { // the user's own way
+	named := ptr.Deref(config.Clusters[current.Cluster], clientcmdapi.Cluster{})
+	endpoint, err := url.Parse(named.Server)
+	if err != nil || endpoint.Port() == "" || named.ProxyURL != "" {
 		return text, ""
 	}
-	choices, addresses := []*clientcmdapi.Cluster{named}, []string{}
+	name, choices, addresses := endpoint.Hostname(), []*clientcmdapi.Cluster{&named}, []string{}
 	for _, server := range servers {
-		entry, name := named.DeepCopy(), current.Cluster+"-"+server.Host
-		entry.Server, entry.TLSServerName = credentials.ServerURL(server.Address, endpoint.Port), endpoint.Host
-		config.Clusters[name], config.Contexts[name] = entry, &clientcmdapi.Context{Cluster: name, AuthInfo: current.AuthInfo}
+		entry, key := named.DeepCopy(), current.Cluster+"-"+server.Host
+		entry.Server, entry.TLSServerName = "https://"+net.JoinHostPort(server.Address, endpoint.Port()), name
+		config.Clusters[key], config.Contexts[key] = entry, &clientcmdapi.Context{Cluster: key, AuthInfo: current.AuthInfo}
 		choices, addresses = append(choices, entry), append(addresses, server.Address)
 	}
-	if at := firstServing(ctx, choices); at != 0 {
-		at = max(at, 1)
+	switch at, resolves := firstServing(ctx, choices); {
+	case at > 0:
 		config.Clusters[current.Cluster] = choices[at]
 		note = fmt.Sprintf("%s does not lead to the cluster from here, so the kubeconfig uses Host %s. If that fails, get the kubeconfig again; "+
-			"or give the name the DNS records %s.", endpoint.Host, servers[at-1].Host, strings.Join(addresses, ", "))
+			"or give the name the DNS records %s.", name, servers[at-1].Host, strings.Join(addresses, ", "))
+	case at < 0 && !resolves:
+		config.Clusters[current.Cluster] = choices[1]
+		note = fmt.Sprintf("no control plane answers from here, and %s has no DNS record, so the kubeconfig uses Host %s. Behind a jump host, use slipway tunnel.",
+			name, servers[0].Host)
 	}
 	changed, err := clientcmd.Write(*config)
 	if err != nil {
@@ -60,16 +76,25 @@ func WithServers(ctx context.Context, c client.Reader, cluster *clusterv1.Cluste
 	return changed, note
 }
 
-// firstServing returns -1 if no server is ready.
-func firstServing(ctx context.Context, choices []*clientcmdapi.Cluster) int {
+// firstServing returns -1 if no server is ready. resolves is about the first.
+func firstServing(ctx context.Context, choices []*clientcmdapi.Cluster) (at int, resolves bool) {
 	ctx, cancel := context.WithTimeout(ctx, serverCheckLimit)
 	defer cancel()
+	var connects atomic.Bool
+	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectStart: func(string, string) { connects.Store(true) }})
 	results := make([]chan bool, len(choices))
 	for i, choice := range choices {
 		results[i] = make(chan bool, 1)
-		go func() { results[i] <- serves(ctx, choice) }()
+		go func() {
+			if i == 0 {
+				results[i] <- serves(traced, choice)
+			} else {
+				results[i] <- serves(ctx, choice)
+			}
+		}()
 	}
-	return slices.IndexFunc(results, func(result chan bool) bool { return <-result })
+	at = slices.IndexFunc(results, func(result chan bool) bool { return <-result })
+	return at, connects.Load()
 }
 
 // serves sends no credentials. A server without anonymous access answers 401.

@@ -42,12 +42,12 @@ func TestWithServers(t *testing.T) {
 		endpoint, fields, want string
 		contexts               int
 	}{
-		"a record":       {"127.0.0.1", "", "127.0.0.1 ", 3},
-		"no record":      {"::1", "", "127.0.0.1 ::1", 3},
-		"a foreign host": {"127.0.0.3", "", "127.0.0.2 127.0.0.3", 3},
-		"a proxy":        {"::1", "proxy-url: 'http://127.0.0.1:1'", "::1 ", 1},
+		"a record":  {"127.0.0.1", "", "127.0.0.1 ", 3},
+		"no record": {"::1", "", "127.0.0.1 ::1", 3},
+		"no answer": {"127.0.0.3", "", "127.0.0.3 ", 3},
+		"a proxy":   {"::1", "proxy-url: 'http://127.0.0.1:1'", "::1 ", 1},
 	} {
-		text := fmt.Sprintf(`{current-context: admin, contexts: [{name: admin, context: {cluster: prod, user: admin}}],
+		text := fmt.Sprintf(`{current-context: admin, users: [{name: admin, user: {token: a}}], contexts: [{name: admin, context: {cluster: prod, user: admin}}],
 clusters: [{name: prod, cluster: {server: 'https://%s', certificate-authority-data: %s, %s}}]}`, net.JoinHostPort(test.endpoint, port), authority, test.fields)
 		changed, note := WithServers(t.Context(), hostCluster{text: fmt.Sprintf(`{spec: {controlPlaneEndpoint: {host: '%s', port: %s}},
 status: {apiServers: [{host: a, address: 127.0.0.2}, {host: b, address: 127.0.0.1}]}}`, test.endpoint, port)}, cluster, []byte(text))

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -28,12 +29,6 @@ func questionFor(destination move.Destination) probe.Question {
 	}
 	host, _, _ := unstructured.NestedString(cluster.Object, "spec", "controlPlaneEndpoint", "host")
 	port, _, _ := unstructured.NestedInt64(cluster.Object, "spec", "controlPlaneEndpoint", "port")
-	if question.Provider == probe.Hosts { // a name may have no DNS record
-		if servers, _, _ := unstructured.NestedSlice(infrastructure.Object, "status", "apiServers"); len(servers) > 0 {
-			first, _ := servers[0].(map[string]any)
-			host, _ = first["address"].(string)
-		}
-	}
 	serves := host != "" && port != 0 && hasReached(cluster, "controlPlaneInitialized") && !clustertree.ThroughSSH(infrastructure) // Needs has its SSH servers
 	// The listener of a cluster in memory moves with it.
 	if address := net.JoinHostPort(host, strconv.FormatInt(port, 10)); serves && question.Provider != probe.Memory {
@@ -41,7 +36,20 @@ func questionFor(destination move.Destination) probe.Question {
 	} else if serves && question.Unmanaged {
 		question.Listener = address
 	}
+	if servers := apiServers(infrastructure, port); question.Endpoint != "" && len(servers) > 0 { // a name may have no DNS record
+		question.Endpoint, question.Substitutes = servers[0], servers[1:]
+	}
 	return question
+}
+
+func apiServers(infrastructure *unstructured.Unstructured, port int64) (addresses []string) {
+	var hostCluster hostsv1.HostCluster
+	if ProviderOf(infrastructure) == probe.Hosts && runtime.DefaultUnstructuredConverter.FromUnstructured(infrastructure.Object, &hostCluster) == nil {
+		for _, server := range hostCluster.Status.APIServers {
+			addresses = append(addresses, net.JoinHostPort(server.Address, strconv.FormatInt(port, 10)))
+		}
+	}
+	return addresses
 }
 
 func hasReached(object *unstructured.Unstructured, step string) bool {

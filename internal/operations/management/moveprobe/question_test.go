@@ -3,6 +3,7 @@
 package moveprobe
 
 import (
+	"reflect"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -43,7 +44,7 @@ func TestQuestionFor(t *testing.T) {
 		"Docker":            {running, infra + "DockerCluster", probe.Question{Provider: probe.Docker, LoadBalancer: true, ManagementID: "first", Endpoint: address}},
 		"new":               {endpoint, infra + "DevCluster", probe.Question{Provider: probe.Docker, ManagementID: "first"}},
 	} {
-		if got := questionFor(move.Destination{Cluster: parse(test.cluster), Infrastructure: parse(test.infrastructure)}); got != test.want {
+		if got := questionFor(move.Destination{Cluster: parse(test.cluster), Infrastructure: parse(test.infrastructure)}); !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
 		}
 	}

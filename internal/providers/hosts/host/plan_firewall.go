@@ -87,6 +87,10 @@ func trafficFindings(s Snapshot) []hostsv1.Finding {
 		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError,
 			Message: "the firewall's rules need the range of Pods", Remedy: "set spec.clusterNetwork.pods of the Cluster"})
 	}
+	if s.LastFailure.OfOperation(operations.SetAPIServers{}) {
+		found = append(found, hostsv1.Finding{Check: hostsv1.CheckNetwork, Severity: hostsv1.SeverityError,
+			Message: "the endpoint's name cannot be led to the API servers: " + s.LastFailure.Message, Remedy: "correct that on the host"})
+	}
 	if s.LastFailure.OfOperation(operations.SetFirewall{}) {
 		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError,
 			Message: hosts.RulesNotWritten + s.LastFailure.Message, Remedy: "correct that on the host"})
