@@ -256,17 +256,18 @@ func (r rentedTest) testSilence(t *testing.T) {
 	for _, victim := range r.servers {
 		others := slices.DeleteFunc(slices.Clone(r.servers), func(host *testhosts.Host) bool { return host == victim })
 		began := time.Now()
-		if victim == database {
-			r.silence(victim, others[0], func() {}, func() {})
-		} else {
-			r.silence(victim, others[0], func() { r.expectAnswers(others, 1, began, maxOutage) }, func() { r.expectAnswers(others, 10, began, beforeEviction) })
-		}
-		r.expectAnswers(r.servers, 10, time.Now(), hostTimeout)
+		r.silence(victim, others[0], func() {
+			if victim != database {
+				r.expectAnswers(others, began, maxOutage)
+			}
+		})
+		r.expectAnswers(r.servers, time.Now(), hostTimeout)
 	}
 }
 
-// expectAnswers expects a number of answers in a row from each host. Until Kubernetes notices a dead node, some requests go to its Pods.
-func (r rentedTest) expectAnswers(hosts []*testhosts.Host, inARow int, began time.Time, limit time.Duration) {
+// expectAnswers expects ten answers in a row from each host. Until Kubernetes notices a dead node, some requests go to its Pods.
+func (r rentedTest) expectAnswers(hosts []*testhosts.Host, began time.Time, limit time.Duration) {
+	const inARow = 10
 	errs := make([]error, len(hosts))
 	var asking sync.WaitGroup
 	for i, host := range hosts {

@@ -82,7 +82,7 @@ func (l *rentedLife) testSilence(t *testing.T) {
 		return ""
 	})
 	l.kill()
-	l.silence(servers[at], servers[(at+1)%3], func() {}, func() {})
+	l.silence(servers[at], servers[(at+1)%3], func() {})
 	l.startForeground()
 	l.waitUntilReady()
 	l.expectWhole()

@@ -135,9 +135,9 @@ func (c hostCluster) expectContexts(controlPlanes []*testhosts.Host) {
 	})
 }
 
-// silence cuts a control plane off until Kubernetes has noticed that. Each other Node must stay Ready. first runs at once, and last
-// before the host returns. It needs no management cluster.
-func (c hostCluster) silence(victim, witness *testhosts.Host, first, last func()) {
+// silence cuts a control plane off until Kubernetes has noticed that. Each other Node must stay Ready. first runs at once.
+// It needs no management cluster.
+func (c hostCluster) silence(victim, witness *testhosts.Host, first func()) {
 	t, w := c.t, c.w.through(witness)
 	before := w.nodes(t)
 	c.must(victim.Silence(t.Context()))
@@ -156,9 +156,14 @@ func (c hostCluster) silence(victim, witness *testhosts.Host, first, last func()
 				t.Errorf("while %s was silent, the condition Ready of %s has changed at %s", victim.Name, node.Name, readySince(node))
 			}
 		}
-		last()
 	}()
-	c.w.through(victim).awaitNode(t, victim.Name, true) // its own API server answers only with its etcd member
+	w.awaitNode(t, victim.Name, true)
+	// Its kubelet may be restarting the API server, whose probes have failed without a quorum.
+	own := c.w.through(victim)
+	eventually(t, hostTimeout, "the API server of "+victim.Name+" is ready", func() string {
+		got := own.kubectl("", "get", "--raw=/readyz", "--request-timeout=5s")
+		return unless(got.stdout+got.stderr, "ok")
+	})
 }
 
 func readySince(node corev1.Node) time.Time {

@@ -40,9 +40,11 @@ func TestQuestionFor(t *testing.T) {
 		"no endpoint":       {`status: {` + steps + `}`, "", probe.Question{}},
 		"another provider":  {running, infra + "AWSCluster", probe.Question{Endpoint: address}},
 		"hosts":             {running, hosts, probe.Question{Provider: probe.Hosts, Endpoint: address}},
-		"memory":            {running, infra + "DevCluster, spec: {backend: {inMemory: {}}}", probe.Question{Provider: probe.Memory}},
-		"Docker":            {running, infra + "DockerCluster", probe.Question{Provider: probe.Docker, LoadBalancer: true, ManagementID: "first", Endpoint: address}},
-		"new":               {endpoint, infra + "DevCluster", probe.Question{Provider: probe.Docker, ManagementID: "first"}},
+		"a name": {running, hosts + ", status: {apiServers: [{host: a, address: 10.0.0.7}, {host: b, address: 10.0.0.8}]}",
+			probe.Question{Provider: probe.Hosts, Endpoint: "10.0.0.7:6443", Substitutes: []string{"10.0.0.8:6443"}}},
+		"memory": {running, infra + "DevCluster, spec: {backend: {inMemory: {}}}", probe.Question{Provider: probe.Memory}},
+		"Docker": {running, infra + "DockerCluster", probe.Question{Provider: probe.Docker, LoadBalancer: true, ManagementID: "first", Endpoint: address}},
+		"new":    {endpoint, infra + "DevCluster", probe.Question{Provider: probe.Docker, ManagementID: "first"}},
 	} {
 		if got := questionFor(move.Destination{Cluster: parse(test.cluster), Infrastructure: parse(test.infrastructure)}); !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
