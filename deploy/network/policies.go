@@ -13,12 +13,27 @@ const (
 	PoliciesImage = "slipway.dev/network:v0.2"
 	// PoliciesFlag is the argument of an agent that enforces NetworkPolicies.
 	PoliciesFlag = "--network-policies"
+	// LaterMount is a mount of Manifest that WithPolicies and WithoutPolicies lack.
+	LaterMount = "sysctl-net"
 )
 
 // WithPolicies returns the objects of Manifest with an agent that enforces NetworkPolicies.
 func WithPolicies() string {
-	text := strings.Replace(policyNeeds.Replace(WithoutPolicies()), "\n        env:\n", "\n        args: ["+PoliciesFlag+"]\n        env:\n", 1)
-	return withMount(withMount(text, "run", "/run/slipway-network", ""), "cni-results", "/var/lib/cni/results", "          readOnly: true\n")
+	return withMount(enforcing(WithoutPolicies()), "cni-results", "/var/lib/cni/results", "          readOnly: true\n")
+}
+
+// WithAllMounts returns WithPolicies or WithoutPolicies for a field manager that owns the later mounts, and would remove them otherwise.
+func WithAllMounts(policies bool) string {
+	text := strings.Replace(manifest, Image(), PoliciesImage, 1)
+	if policies {
+		return enforcing(text)
+	}
+	return text
+}
+
+func enforcing(text string) string {
+	text = strings.Replace(policyNeeds.Replace(text), "\n        env:\n", "\n        args: ["+PoliciesFlag+"]\n        env:\n", 1)
+	return withMount(text, "run", "/run/slipway-network", "")
 }
 
 var policyNeeds = strings.NewReplacer(
@@ -48,7 +63,7 @@ func withMount(text, name, path, options string) string {
 // WithoutPolicies returns the objects that undo WithPolicies. Manifest cannot: on an older node its image is a program that
 // would leave the rules in the kernel, where they block all new Pods.
 func WithoutPolicies() string {
-	return laterMounts.ReplaceAllString(strings.Replace(manifest, Image(), PoliciesImage, 1), "$1$2")
+	return laterMounts.ReplaceAllString(WithAllMounts(false), "$1$2")
 }
 
 // laterMounts matches the mounts and volumes that only new clusters get, because an update of Slipway must not widen the agent's rights.

@@ -66,7 +66,18 @@ func TestLifeOfEncryption(t *testing.T) {
 	publish(addons.EncryptionOptional)
 	e.agentsHave("[--encryption=off")
 	publish("")
-	e.agentsHave("[]")
+	keepsMounts := func(arguments string) {
+		if volumes := fmt.Sprint(e.agentsHave(arguments).Spec.Template.Spec.Volumes); !strings.Contains(volumes, network.LaterMount) {
+			t.Errorf("with the arguments %s, the agents have lost a mount: %s", arguments, volumes)
+		}
+	}
+	keepsMounts("[]")
+	e.await("", addons.Reported...)
+	e.annotate(addons.PoliciesAnnotation, "true")
+	keepsMounts("[--network-policies]")
+	e.await(addons.Installed, addons.Policies)
+	e.annotate(addons.PoliciesAnnotation, "false")
+	keepsMounts("[]")
 	e.await("", addons.Reported...)
 	for _, object := range parse(network.WithEncryption("", nil, nil, false))[:4] {
 		e.expect(false, object, "")

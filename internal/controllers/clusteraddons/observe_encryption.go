@@ -4,6 +4,7 @@ package clusteraddons
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // Agents is the state of the Pod network's DaemonSet.
@@ -22,6 +24,8 @@ type Agents struct {
 	Mode string
 	// Outdated is true until all Pods have the latest template.
 	Outdated bool
+	// OwnsMounts is true once this controller has applied all mounts, as it does for encryption.
+	OwnsMounts bool
 	// MissingImage and ImagesUnknown are as in Found, for the image that encrypts.
 	MissingImage  string
 	ImagesUnknown bool
@@ -30,6 +34,10 @@ type Agents struct {
 // inspectEncryption gets a DaemonSet without a name if none exists.
 func (v survey) inspectEncryption(ctx context.Context, set *appsv1.DaemonSet, found *Found) error {
 	found.Agents = Agents{Exist: set.Name != "", Outdated: addons.OfDaemonSet(set).Outdated}
+	found.Agents.OwnsMounts = slices.ContainsFunc(set.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Manager == plan.FieldManager(addons.Installer) && entry.FieldsV1 != nil &&
+			strings.Contains(string(entry.FieldsV1.GetRawBytes()), network.LaterMount)
+	})
 	for _, container := range set.Spec.Template.Spec.Containers {
 		for _, argument := range container.Args {
 			if mode, is := strings.CutPrefix(argument, network.EncryptionFlag); is {

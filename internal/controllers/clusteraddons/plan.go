@@ -152,7 +152,7 @@ func planAddon(s Snapshot, name string) step {
 	case found.MissingImage != "":
 		return waitIn(addons.Lacking, found.MissingImage, waitRecheck)
 	case name != addons.LoadBalancer:
-		return a.install(parsed()[name])
+		return a.install(a.manifestOf(name))
 	case addons.OnNodeAddresses(s.Cluster):
 		return a.serveNodeAddresses(s)
 	}

@@ -49,6 +49,14 @@ var parsed = sync.OnceValue(func() map[string][]*unstructured.Unstructured {
 	return all
 })
 
+// manifestOf returns the objects of an add-on, or of addons.Network.
+func (a addon) manifestOf(name string) []*unstructured.Unstructured {
+	if a.Agents.OwnsMounts {
+		return parse(network.WithAllMounts(name == addons.Policies))
+	}
+	return parsed()[name]
+}
+
 func parse(text string) (objects []*unstructured.Unstructured) {
 	content, err := manifest.Read([]byte(text))
 	if err != nil {

@@ -96,7 +96,7 @@ func (a addon) remove(reason string, loss plan.Loss) (actions []plan.Action) {
 		return a.deleteAll(a.Objects, reason, loss)
 	}
 	// The network stays, and its agent has to delete the rules. These applies also remove the label.
-	for _, object := range slices.Backward(parsed()[addons.Network]) {
+	for _, object := range slices.Backward(a.manifestOf(addons.Network)) {
 		for _, live := range a.Objects {
 			if live.Kind == object.GetKind() && identity(&live) == identity(object) {
 				intent := object.DeepCopy()
