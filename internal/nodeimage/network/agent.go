@@ -172,7 +172,8 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	a.logProblems(problems)
 	result.Problems, result.Silent = len(problems), encrypted.Silent
 	gate, unenforced := a.policies.status()
-	if len(self.PodCIDRs) > 0 {
+	// A new node must not become Ready while its Pods would reach no others.
+	if len(self.PodCIDRs) > 0 && (encrypted.Err == nil || hasConflist(a.confDir)) {
 		// The gate of the policies opens after that of the encryption, so it serves both.
 		if err := a.writeCNIConfiguration(self, cmp.Or(encrypted.MTU, tunnels.MTU), cmp.Or(gate, encrypted.Gate), result); err != nil {
 			return errors.Join(err, refused)

@@ -102,6 +102,11 @@ func writeConflist(dir string, content []byte) (bool, error) {
 	return true, nil
 }
 
+func hasConflist(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, conflistName))
+	return err == nil
+}
+
 func writeSynced(path string, content []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {

@@ -239,8 +239,15 @@ func (s *encryptedSite) checkMembers() {
 		}
 		return nil
 	})
-	s.startDevice(4)
 	s.runIn(4, encryptionRequired)
+	if !s.kernel {
+		s.publishes(4, encryptionRequired, "the kernel has no WireGuard")
+		time.Sleep(settleTime) // the end of that reconcile
+		if hasConflist(s.path("n4/net.d")) {
+			s.t.Error("a new node without the device becomes Ready")
+		}
+	}
+	s.startDevice(4)
 	s.encrypted(1, 4)
 	first, _ := s.publishes(4, encryptionRequired, "").key()
 
