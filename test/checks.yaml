@@ -129,7 +129,7 @@ shards:
   e2e: [TestHostsFaults, TestHostsLostQuorum]
 - name: rented
   markdown: true
-  prepare: make images && hack/prerequisites traefik
+  prepare: make images from-images && hack/prerequisites traefik
   e2e: [TestRented]
 - {name: rented-life, prepare: make images, e2e: [TestRentedControlPlanes]}
 - name: total-loss

@@ -37,7 +37,7 @@ func TestRented(t *testing.T) {
 	r := rentedTest{soak: &soak{hostCluster: hostCluster{hostPool: newRentedPool(t, hosts...)}, folder: t.TempDir(), rented: true}, servers: hosts[:3]}
 	r.add(nil, r.servers...)
 	r.step("virtual IP", r.testVirtualIPIsRefused)
-	r.file = r.rentedFile(version)
+	r.file = r.rentedFile(talkFrom)
 	r.cluster = &fromFile{s: r.soak, file: r.file}
 	logf(t, "%s", r.file.apply("--wait=9m"))
 	r.w = r.waitForCluster(keyOf("prod"), 3, 0)
@@ -63,6 +63,7 @@ func TestRented(t *testing.T) {
 	// The reboot of the same host brings back the rules of the container engine, which the release expects.
 	r.withApplication("flushed rules", func(*testing.T) { r.on(r.hostAs("last"), "nft flush ruleset") })
 	r.withApplication("reboot", r.testReboot)
+	r.withApplication("upgrade", func(*testing.T) { r.upgrade(nil) })
 	r.withApplication("join", r.testJoin)
 	r.withApplication("without encryption", r.testWithoutEncryption)
 	r.step("release", func(*testing.T) {
