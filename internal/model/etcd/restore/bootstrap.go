@@ -55,7 +55,7 @@ const followRestoredData = `[ -e ` + bootstrap.SentinelPath + ` ] || exit 1
   admin=/etc/kubernetes/admin.conf config=/run/kubeadm/kubeadm.yaml merged=/run/kubeadm/restored.yaml
   entry() {
     for _ in 1 2 3 4 5 6; do
-      kubectl --kubeconfig=$admin --request-timeout=10s -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" && return
+      kubectl --kubeconfig=$admin --cache-dir=/run/kubeadm/cache --request-timeout=10s -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" && return
       sleep 5
     done
     return 1
