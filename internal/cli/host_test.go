@@ -125,7 +125,7 @@ func TestValidateHostsRequest(t *testing.T) {
 		"balancer needs":       func(r *creation.Request) { r.Endpoint, r.LoadBalancer = "", true },
 		"have no image":        func(r *creation.Request) { r.Image = "x" },
 		"ADDRESS[:PORT]":       func(r *creation.Request) { r.Endpoint += ":65536" },
-		"add --load-balancer":  func(r *creation.Request) { r.Endpoint = "api.example" },
+		"add --load-balancer":  func(r *creation.Request) { r.Endpoint = "api" },
 		"compares numbers":     func(r *creation.Request) { r.HostSelector = "a>1" },
 		"":                     func(r *creation.Request) { r.Endpoint, r.LoadBalancer = "api.example:443", true },
 	} {
@@ -139,6 +139,19 @@ func TestValidateHostsRequest(t *testing.T) {
 		if err == nil && creation.ClusterManifest(spec).Spec.ClusterNetwork.APIServerPort != 0 {
 			t.Error("the port of a load balancer changes that of the API servers")
 		}
+	}
+}
+
+func TestEndpointWithDomainIsAName(t *testing.T) {
+	request := validRequest()
+	request.Provider, request.Endpoint, request.ControlPlanes = creation.ProviderHosts, "API.example:7443", 3
+	spec, err := request.Validate()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(spec.Hosts.EndpointType, " ", spec.Hosts.ControlPlaneEndpoint.Host, " ", creation.ClusterManifest(spec).Spec.ClusterNetwork.APIServerPort)
+	if want := "Name api.example 7443"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
