@@ -189,7 +189,7 @@ func (s *encryptedSite) publishes(n int, mode, problem string) (got publication)
 		content, err := os.ReadFile(s.path("api/" + s.nodes[n-1].UID))
 		if got = (publication{}); json.Unmarshal(content, &got) != nil || got.Mode != mode || !strings.HasPrefix(got.Problem, problem) ||
 			problem == "" && got.Problem != "" {
-			return fmt.Errorf("it has %s (%v)", content, err)
+			return fmt.Errorf("it has %s (%w)", content, err)
 		}
 		return nil
 	})
