@@ -117,3 +117,8 @@
   - "volumepolicies.storage.slipway.dev v1alpha1.spec.backups.schedule: new rule has(self.at) || !has(self.timeZone)"
   - "volumetasks.storage.slipway.dev v1alpha1.spec: new rule (!has(self.backup) || self.action == 'Backup') && (!has(self.restore) || self.action == 'Restore') && (!has(self.toMachine) || self.action in ['Move', 'Restore'])"
   - "volumetasks.storage.slipway.dev v1alpha1.spec.backup: new rule !has(self.stop) || !self.stop || !has(self.freeze) || !self.freeze"
+
+- reason: For objects without nodeAddresses, which these versions lack, the first rule equals the earlier one, and the second always holds.
+  broken:
+  - "clustersettings.config.slipway.dev v1alpha1.spec: new rule !has(self.loadBalancer) || has(self.loadBalancer.nodeAddresses) && "
+  - "clustersettings.config.slipway.dev v1alpha1.spec.loadBalancer: new rule !has(self.nodeAddresses) || !self.nodeAddresses || !has(self.addresses)"
