@@ -123,9 +123,24 @@ func (p *pause) freeze(ctx context.Context, pods []freezer) (err error) {
 		}
 	}
 	return cmp.Or(await(ctx, func() bool {
-		err = p.check()
+		err = p.repeat()
 		return err != nil || !slices.ContainsFunc(p.pods, func(pod freezer) bool { return !pod.isFrozen() })
 	}), err)
+}
+
+// repeat renews the requests to cgroup v1, which would wait forever for a process that it has asked during a vfork.
+func (p *pause) repeat() error {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	if err := p.check(); err != nil || !p.ended.IsZero() {
+		return cmp.Or(err, errThawed)
+	}
+	for _, pod := range p.own {
+		if pod.v1 && !pod.isFrozen() {
+			_ = pod.set(true) // the first request still holds
+		}
+	}
+	return nil
 }
 
 // add writes the thaw down before it freezes.
