@@ -22,6 +22,12 @@ func (p place) readDetails(e *entry) (err error) {
 	if err == nil && e.SameAs == "" {
 		e.Attributes, err = p.attributes()
 	}
+	for name := range e.Attributes {
+		// Only files and folders have these, so one of them has taken the name since the status was read.
+		if strings.HasPrefix(name, "user.") && !e.is(unix.S_IFREG) && !e.is(unix.S_IFDIR) {
+			return errVanished
+		}
+	}
 	return err
 }
 
