@@ -87,8 +87,9 @@ of the cluster, but runs no pods. Such a cluster is ready within seconds. When t
 restores the machines, but not the objects that you created in the cluster.
 
 With --provider hosts the machines are Hosts of slipway host add. The control planes hold --endpoint, a free
-address of their network, unless it is that of your --load-balancer. The endpoint and the number of Hosts are
-checked first. A machine is replaced after twenty minutes; one whose host is off, only when a spare Host is free.
+address of their network, unless it is that of your --load-balancer, or a name, as for rented servers.
+The endpoint and the number of Hosts are checked first. A machine is replaced after twenty minutes; one whose
+host is off, only when a spare Host is free.
 Certificates are renewed in place. One control plane needs no --endpoint; it then uses the address of its Host,
 and can neither grow nor be replaced.
 

@@ -23,7 +23,8 @@ const mostAPIServers = 32
 func NameProblem(name string) string {
 	last := name[strings.LastIndex(name, ".")+1:]
 	if len(validation.IsDNS1123Subdomain(name)) > 0 || last == name || last[0] < 'a' || last == "localhost" || strings.HasSuffix(name, ".cluster.local") {
-		return fmt.Sprintf("an endpoint of the type %s is a DNS name in lower case, such as api.example.com or api.prod.internal, not %q", hostsv1.EndpointName, name)
+		return fmt.Sprintf("an endpoint of the type %s is a DNS name in lower case with a domain, such as api.example.com or api.prod.internal, not %q",
+			hostsv1.EndpointName, name)
 	}
 	return ""
 }
