@@ -61,7 +61,7 @@ func TestLifeOfEncryption(t *testing.T) {
 	e.agentsHave("[--encryption=required")
 	e.await("", addons.Policies)
 
-	e.annotate(keys.AppliedAnnotation, "")
+	e.annotate(keys.AppliedAnnotation, "network.encrypt=false ClusterSettings/demo\n")
 	e.agentsHave("[--encryption=optional")
 	publish(addons.EncryptionOptional)
 	e.agentsHave("[--encryption=off")

@@ -47,7 +47,7 @@ func hasLostRecord(s Snapshot) bool {
 	onNodeAddresses := slices.ContainsFunc(s.Addons[addons.LoadBalancer].Objects, func(object metav1.PartialObjectMetadata) bool {
 		return object.Name == addons.NodeBalancer
 	})
-	return s.Cluster.Annotations[keys.AppliedAnnotation] == "" && (s.Addons[addons.Policies].Agents.Mode != "" || onNodeAddresses)
+	return s.Cluster.Annotations[keys.AppliedAnnotation] == "" && (s.Addons[addons.Policies].Agents.Mode == addons.EncryptionRequired || onNodeAddresses)
 }
 
 // due returns the add-ons to work on.
