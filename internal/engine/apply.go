@@ -69,26 +69,19 @@ func (r *reconciler) applyActions(ctx context.Context, key Key, state *objectSta
 		r.recordActions(decided, decided.actions[:applied])
 	}()
 	for applied < len(decided.actions) {
-		action, count := decided.actions[applied], 1
-		merged := action
-		// After a refusal each action has its own request, so that it stops no earlier one, and the failure names the right one.
-		if state.failure == nil && state.backoff.conflicts == 0 {
-			merged, count = mergePatches(decided.actions[applied:])
-		}
-		err := r.applyAction(ctx, state, r.engine.completers.complete(merged))
-		countAction(r.name, action, err)
+		count, merged, err := r.applyNext(ctx, state, decided.actions[applied:])
+		applied += count
 		switch {
 		case err == nil:
-			applied += count
 			r.engine.pacer.recordStep(decided.object, r.engine.now())
 			r.engine.pacer.starts.keepBusy(state.cluster, r.engine.pacer.progressDebounce())
 		case r.noLongerOwned(ctx):
 			return reconcile.Result{}, nil
-		case count > 1, isConflict(err) && (state.backoff.conflicts < conflictsBeforeFailure || !isRejected(err)):
-			r.log.V(1).Info("the object has changed; planning again", "object", key.String(), "action", action.String(), "error", err.Error())
+		case merged, isConflict(err) && (state.backoff.conflicts < conflictsBeforeFailure || !isRejected(err)):
+			r.log.V(1).Info("the object has changed; planning again", "object", key.String(), "action", decided.actions[applied].String(), "error", err.Error())
 			return reconcile.Result{RequeueAfter: state.backoff.conflicted()}, nil
 		default:
-			return r.recordFailure(key, state, decided, action, err), nil
+			return r.recordFailure(key, state, decided, decided.actions[applied], err), nil
 		}
 	}
 	state.failure = nil
@@ -100,6 +93,26 @@ func (r *reconciler) applyActions(ctx context.Context, key Key, state *objectSta
 		plansRepeated.WithLabelValues(r.name).Inc()
 	}
 	return reconcile.Result{RequeueAfter: pause}, nil
+}
+
+// applyNext carries out the first action, with those that can go with it. It returns how many precede the first failure, and whether they
+// were merged into one request.
+func (r *reconciler) applyNext(ctx context.Context, state *objectState, actions []plan.Action) (count int, merged bool, err error) {
+	action, count := actions[0], 1
+	// After a refusal each action has its own request, so that it stops no earlier one, and the failure names the right one.
+	if state.failure == nil && state.backoff.conflicts == 0 {
+		if together := plan.FirstGroup(actions); len(together) > 1 && r.onApplied == nil { // a simulation needs one order
+			count, err = r.applyTogether(ctx, together)
+			return count, false, err
+		}
+		action, count = mergePatches(actions)
+	}
+	err = r.applyAction(ctx, state, r.engine.completers.complete(action))
+	countAction(r.name, actions[0], err)
+	if err != nil {
+		return 0, count > 1, err
+	}
+	return count, count > 1, nil
 }
 
 // applyNothing finishes a plan without actions.
@@ -183,7 +196,9 @@ func (r *reconciler) write(ctx context.Context, state *objectState, action plan.
 	}
 	target := action.Target()
 	if target.Cluster.Name == "" {
-		defer r.engine.pacer.starts.beginWork(state.id, state.cluster)()
+		starts, began := r.engine.pacer.starts, r.engine.now()
+		defer starts.beginWork(state.id, state.cluster)()
+		defer func() { starts.noteWrite(r.engine.now().Sub(began)) }()
 	}
 	writer, err := r.writerFor(ctx, target)
 	if err != nil {

@@ -89,6 +89,7 @@ func New(mgr manager.Manager, options Options) *Engine {
 		apiReader, writer = options.Known, options.Known.Writer(writer)
 	}
 	starts := NewStartQueue(startsPerProcessor*goruntime.GOMAXPROCS(0), time.Now, func(pause time.Duration, do func()) { time.AfterFunc(pause, do) })
+	starts.fastLimit = fastFactor * starts.limit
 	return &Engine{
 		manager: mgr, options: options, now: now,
 		cache: mgr.GetCache(), apiReader: apiReader, writer: writer,

@@ -65,9 +65,12 @@ func (p *writePacer) recordStep(object client.Object, now time.Time) {
 }
 
 // quietAt returns when an object's cluster stops advancing, unless another step follows.
-func (p *writePacer) quietAt(object client.Object) time.Time {
+func (p *writePacer) quietAt(object client.Object, now time.Time) time.Time {
 	if p.starts.hasPrecedence(clusterKeyOf(object)) {
 		return time.Time{}
+	}
+	if p.starts.hasStepUnderWay(clusterKeyOf(object)) {
+		p.recordStep(object, now)
 	}
 	p.steps.mu.Lock()
 	defer p.steps.mu.Unlock()

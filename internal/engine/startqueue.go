@@ -3,7 +3,6 @@
 package engine
 
 import (
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -13,8 +12,10 @@ import (
 )
 
 const (
-	// startsPerProcessor keeps the processors busy, although each new cluster mostly waits for its requests.
+	// startsPerProcessor is the limit for a slow API server. While writes take less than fastWrite, the limit is fastFactor times as high.
 	startsPerProcessor = 4
+	fastFactor         = 8
+	fastWrite          = 80 * time.Millisecond
 	// yieldFactor divides the limit while a running cluster changes. One place always stays, so that endless changes stop no start.
 	yieldFactor   = 8
 	startsRecheck = 100 * time.Millisecond
@@ -30,11 +31,14 @@ const (
 // StartQueue limits the new clusters that get their keys and Machines at the same time. Hundreds at once would all finish last, and delay
 // running clusters. A cluster counts only while it keeps the controllers busy; see ADR 105. The controllers of a process share one queue.
 type StartQueue struct {
-	limit int
-	now   func() time.Time
-	after func(time.Duration, func())
+	limit, fastLimit int
+	now              func() time.Time
+	after            func(time.Duration, func())
 
 	mu sync.Mutex
+	// latency is the average duration of recent writes. lastWrite is the end of the latest one, and lastStart the time of the latest admission.
+	latency              time.Duration
+	lastWrite, lastStart time.Time
 	// order has the keys of waiting. scheduled is true while a call of advance is due.
 	order     []Key
 	waiting   map[Key]*waitingCluster
@@ -66,7 +70,7 @@ type activeCluster struct {
 // NewStartQueue returns a queue with a clock. after calls a function later, and never before it returns.
 func NewStartQueue(limit int, now func() time.Time, after func(time.Duration, func())) *StartQueue {
 	return &StartQueue{
-		limit: limit, now: now, after: after,
+		limit: limit, fastLimit: limit, now: now, after: after,
 		waiting: map[Key]*waitingCluster{}, active: map[Key]*activeCluster{}, asking: map[reconcileID]Key{}, working: map[reconcileID]Key{},
 	}
 }
@@ -105,29 +109,61 @@ func (q *StartQueue) Ask(cluster client.Object, controller string, object Key, w
 
 // hasRoom decides on the next start.
 func (q *StartQueue) hasRoom() bool {
+	switch starting, changing := q.countBusy(); {
+	case changing > 0:
+		return starting < q.yieldLimit()
+	case q.keepsUp():
+		return starting < q.fastLimit
+	default:
+		return starting < q.limit
+	}
+}
+
+func (q *StartQueue) yieldLimit() int { return max(q.limit/yieldFactor, 1) }
+
+// keepsUp reports whether the API server is fast, and has been measured since the last start. A server that hangs completes no write.
+func (q *StartQueue) keepsUp() bool {
+	return q.latency < fastWrite && q.lastWrite.After(q.lastStart) && q.now().Sub(q.lastStart) >= startsRecheck
+}
+
+// noteWrite records the duration of a write to the management cluster.
+func (q *StartQueue) noteWrite(duration time.Duration) {
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.latency += (min(duration, 10*fastWrite) - q.latency) / 16
+	q.lastWrite = q.now()
+}
+
+// countBusy counts the new and the running clusters that keep the controllers busy.
+func (q *StartQueue) countBusy() (starting, changing int) {
 	now, works := q.now(), map[Key]bool{}
 	for _, key := range q.working {
 		works[key] = true
 	}
-	limit, starting := q.limit, 0
 	for key, active := range q.active {
 		switch age := now.Sub(active.since); {
 		case age >= startingFor:
 			delete(q.active, key)
 		case age >= longestStart, !works[key] && !active.busyUntil.After(now):
 		case active.runs:
-			limit = max(q.limit/yieldFactor, 1)
+			changing++
 		default:
 			starting++
 		}
 	}
-	return starting < limit
+	return starting, changing
 }
 
 func (q *StartQueue) activate(cluster Key, active activeCluster) {
 	active.since = q.now()
 	active.busyUntil = active.since.Add(progressFactor * debounceMin)
 	q.active[cluster] = &active
+	if !active.runs {
+		q.lastStart = active.since
+	}
 }
 
 // activeFor returns nil unless a cluster has been active for less than some time.
@@ -204,6 +240,26 @@ func (q *StartQueue) beginWork(id reconcileID, cluster Key) (end func()) {
 	}
 }
 
+// hasStepUnderWay reports whether a plan or a write for a new cluster has not ended yet. In a burst, its keys alone can take seconds.
+func (q *StartQueue) hasStepUnderWay(cluster Key) bool {
+	if q == nil {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	active := q.activeFor(cluster, startingFor)
+	return active != nil && !active.runs && q.worksFor(cluster)
+}
+
+func (q *StartQueue) worksFor(cluster Key) bool {
+	for _, key := range q.working {
+		if key == cluster {
+			return true
+		}
+	}
+	return false
+}
+
 // keepBusy counts a cluster as busy for some more time.
 func (q *StartQueue) keepBusy(cluster Key, duration time.Duration) {
 	if q == nil {
@@ -221,9 +277,18 @@ func (q *StartQueue) noteChange(cluster client.Object) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.activate(client.ObjectKeyFromObject(cluster), activeCluster{uid: cluster.GetUID(), runs: true})
-	if now := q.now(); len(q.order) > 0 && now.Sub(q.yieldUntil) >= yieldFor {
+	if now := q.now(); q.hasBurst() && now.Sub(q.yieldUntil) >= yieldFor {
 		q.yieldUntil = now.Add(yieldFor)
 	}
+}
+
+// hasBurst reports whether enough clusters start to delay a running one.
+func (q *StartQueue) hasBurst() bool {
+	if len(q.order) > 0 {
+		return true
+	}
+	starting, _ := q.countBusy()
+	return starting > q.yieldLimit()
 }
 
 // yields reports whether the work for an admitted cluster must wait for a running one. The cluster keeps its turn meanwhile.
@@ -238,7 +303,7 @@ func (q *StartQueue) yields(cluster Key) bool {
 		return false
 	}
 	for key, other := range q.active {
-		if other.runs && (other.busyUntil.After(now) || slices.Contains(slices.Collect(maps.Values(q.working)), key)) {
+		if other.runs && (other.busyUntil.After(now) || q.worksFor(key)) {
 			own.busyUntil = now.Add(2 * yieldRecheck)
 			return true
 		}
@@ -254,7 +319,7 @@ func (q *StartQueue) hasPrecedence(cluster Key) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	active := q.activeFor(cluster, yieldFor)
-	return active != nil && active.runs && len(q.order) > 0
+	return active != nil && active.runs && q.hasBurst()
 }
 
 // isStarting reports whether a cluster waits, or has been admitted and not changed since.

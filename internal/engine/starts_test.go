@@ -5,6 +5,7 @@ package engine
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -239,6 +240,54 @@ func TestRunningClustersOvertakeABurst(t *testing.T) {
 		}
 		if slot := pacer.takeSlot(clusterKeyOf(ofRunning), now); slot.After(now) || !pacer.takeSlot(clusterKeyOf(ofNew), now).After(now) {
 			t.Errorf("the status of the running cluster waits for %s, or that of the new one does not", slot.Sub(now))
+		}
+	})
+}
+
+func TestFastServerGetsMoreClusters(t *testing.T) {
+	for name, test := range map[string]struct {
+		write time.Duration
+		want  int
+	}{"fast": {fastWrite / 2, 4}, "slow": {100 * fastWrite, 1}, "hanging": {0, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			q, started := testStartQueue(1), atomic.Int32{}
+			q.fastLimit = 4
+			for range 16 {
+				q.noteWrite(test.write)
+			}
+			for _, cluster := range []string{"a1", "a2", "a3", "a4", "a5", "a6"} {
+				if askFor(q, cluster, func() { started.Add(1) }) {
+					started.Add(1)
+				}
+			}
+			for range idleTurn/startsRecheck - 1 {
+				if time.Sleep(startsRecheck / 2); test.write > 0 {
+					q.noteWrite(test.write)
+				}
+				time.Sleep(startsRecheck / 2)
+			}
+			if synctest.Wait(); int(started.Load()) != test.want {
+				t.Errorf("a %s API server got %d clusters, want %d", name, started.Load(), test.want)
+			}
+			time.Sleep(time.Minute)
+		})
+	}
+}
+
+func TestStatusWaitsForAStepUnderWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster, pacer := clusterNamed("a", "a1"), writePacer{debounceMin: debounceMin, starts: testStartQueue(1)}
+		cluster.CreationTimestamp = metav1.Now()
+		askFor(pacer.starts, "a1", nil)
+		end := pacer.starts.beginWork(reconcileID{}, client.ObjectKeyFromObject(cluster))
+		time.Sleep(5 * time.Second)
+		if !pacer.quietAt(cluster, time.Now()).After(time.Now()) {
+			t.Error("a status is written while the keys are generated")
+		}
+		end()
+		time.Sleep(time.Second)
+		if pacer.quietAt(cluster, time.Now()).After(time.Now()) {
+			t.Error("a status is held after the last step")
 		}
 	})
 }

@@ -25,7 +25,7 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 	now := r.engine.now()
 	pacer, urgency := &r.engine.pacer, r.urgency(live, decided, state.failure != nil)
 	if shown, _ := live.Object["status"].(map[string]any); urgency >= debounced && r.engine.pacer.isStarting(decided.object, shown, now) {
-		if until := pacer.quietAt(decided.object); until.After(now) {
+		if until := pacer.quietAt(decided.object, now); until.After(now) {
 			state.status.hold(decided.status, now, until)
 			return nil
 		}
@@ -36,6 +36,7 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 	}
 	err := r.applyStatus(ctx, state, decided.status, decided.outcome.Reason)
 	pacer.recordDuration(r.engine.now().Sub(now))
+	pacer.starts.noteWrite(r.engine.now().Sub(now))
 	if err == nil {
 		state.status.written(decided.status, now)
 		if urgency < debounced {
@@ -215,7 +216,7 @@ func (r *reconciler) debounceConditions(state *objectState, decided *decision) b
 	updates, now := conditionUpdates(decided.actions), r.engine.now()
 	if len(updates) > 0 {
 		state.conditions = state.conditions.next(hashFields(updates), now, conditionsFactor*r.engine.pacer.debounce())
-		until := r.engine.pacer.quietAt(decided.object)
+		until := r.engine.pacer.quietAt(decided.object, r.engine.now())
 		if until.After(state.conditions.due) && r.engine.pacer.isNew(decided.object, now) && !slices.ContainsFunc(updates, isConclusive) {
 			state.conditions.due = until
 		}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// timing configures connections. Request timeouts, the probe interval and the rate limits are the same as in
-// the reference implementation. The etcd timeouts allow for a network delay of 300 ms in each direction
+// timing configures connections. Request timeouts, the probe interval and the rate are the same as in
+// the reference implementation. The burst has room for the add-ons of a new cluster. The etcd timeouts allow for a network delay of 300 ms in each direction
 // (connecting takes eight round trips) while a view takes less than eight seconds.
 type timing struct {
 	retryInterval, maxRetryInterval, fastRetryPeriod time.Duration
@@ -39,5 +39,5 @@ var defaultTiming = timing{
 	maxProbeFailures: 5, reconnectAfterFailures: 3,
 	etcdDialTimeout: 6 * time.Second, etcdCallTimeout: 3 * time.Second, etcdViewTimeout: 7500 * time.Millisecond, etcdMinWait: 2 * time.Second, etcdIdleTimeout: 5 * time.Second,
 	settledProbeInterval: 30 * time.Second, etcdKeepTime: time.Hour,
-	queriesPerSecond: 20, burst: 30,
+	queriesPerSecond: 20, burst: 150,
 }

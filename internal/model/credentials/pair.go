@@ -182,8 +182,8 @@ func newKey(algorithm Algorithm, random io.Reader) (crypto.Signer, error) {
 	return nil, fmt.Errorf("encryption algorithm %q is not one of %s, %s, %s, %s, %s", algorithm, RSA2048, RSA3072, RSA4096, ECDSAP256, ECDSAP384)
 }
 
-// rsaSearches has a place for each processor. More searches end no sooner, and all other goroutines would wait for each of them in turn.
-var rsaSearches = make(chan struct{}, runtime.GOMAXPROCS(0))
+// rsaSearches leaves one processor free, because all other goroutines would wait for the searches at each of their steps.
+var rsaSearches = make(chan struct{}, max(runtime.GOMAXPROCS(0)-1, 1))
 
 func newRSAKey(random io.Reader, bits int) (crypto.Signer, error) {
 	rsaSearches <- struct{}{}

@@ -63,6 +63,8 @@ type Create struct {
 	Object  *unstructured.Unstructured
 	Cluster types.NamespacedName
 	Reason  string
+	// WithPrevious is set by Together.
+	WithPrevious bool `json:",omitempty"`
 }
 
 // Apply states the fields that a controller owns, by server-side apply. Object has only these fields. The
@@ -81,6 +83,8 @@ type Apply struct {
 	Reason    string
 	// Secrets are texts in Object that the error of a refused request must not repeat.
 	Secrets []string `json:"-"`
+	// WithPrevious is set by Together.
+	WithPrevious bool `json:",omitempty"`
 }
 
 // Patch is a JSON patch (RFC 6902). It needs at least one "test" operation as a precondition.
@@ -89,6 +93,8 @@ type Patch struct {
 	Operations []PatchOperation
 	Takes      Loss `json:"-"`
 	Reason     string
+	// WithPrevious is set by Together.
+	WithPrevious bool `json:",omitempty"`
 }
 
 // PatchOperation is one operation of a JSON patch.
