@@ -89,6 +89,19 @@ func TestTheSecondClassesKeepAllMachines(t *testing.T) {
 	}
 }
 
+func TestClustersKeepTheKeysOfTheirFirstClass(t *testing.T) {
+	for first, second := range map[string]string{builtin.ContainersV1: builtin.Containers, builtin.Containers: builtin.ContainersV1} {
+		r := newRepository(t, withVariables(first))
+		machines := r.machineNames()
+		r.commit(r.applied.edited(first, second))
+		r.expect(r.machineNames(), regexp.QuoteMeta(fmt.Sprint(machines)))
+		r.expect(r.condition(clusterv1.TopologyReconciledCondition), "Status:True")
+		if has := strings.Contains(r.specs("controlplane.cluster.x-k8s.io", "KubeadmControlPlane"), "ECDSA"); has != (first == builtin.Containers) {
+			t.Errorf("after a change from %s, ECDSA is %t", first, has)
+		}
+	}
+}
+
 func TestCommonValuesReachTheMachines(t *testing.T) {
 	r := newRepositoryWithHosts(t, withVariables(builtin.Hosts, "endpoint: 192.0.2.100", "endpointPort: 8443", "kubeletFlags: {--max-pods: 1000000}",
 		"apiServerFlags: {--profiling: true}", `nodeLabels: {node-role.kubernetes.io/edge: "", gpu: true}`, "nodeTaints: [{key: a, value: 1, effect: NoSchedule}]"))

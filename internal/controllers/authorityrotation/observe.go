@@ -116,7 +116,7 @@ func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progres
 	if err := observeMachines(ctx, reader, s); err != nil || progress.Marked && len(markedMachines(*s)) > 0 {
 		return err
 	}
-	pairs, err := observeSecrets(ctx, reader, s, progress, controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration)
+	pairs, err := observeSecrets(ctx, reader, s, progress, controlPlane)
 	if err != nil || s.Problem != "" || len(s.Updates) > 0 {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/rotation"
@@ -22,7 +22,7 @@ import (
 )
 
 // observeSecrets returns the present pairs, and adds the updates that the step needs to the snapshot.
-func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress, config bootstrapv1.ClusterConfiguration) (map[credentials.Purpose]credentials.Pair, error) {
+func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress, controlPlane *controlplanev1.KubeadmControlPlane) (map[credentials.Purpose]credentials.Pair, error) {
 	pairs := map[credentials.Purpose]credentials.Pair{}
 	for _, purpose := range credentials.Purposes() {
 		secret, err := rotation.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, purpose))
@@ -34,7 +34,7 @@ func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, prog
 		case s.Problem != "":
 			return nil, nil
 		case progress.Advances(stage):
-			next, err := nextPair(pairs[purpose], purpose, config, s.Now)
+			next, err := nextPair(pairs[purpose], purpose, controlPlane, s.Now)
 			if err != nil {
 				return nil, err
 			}
@@ -52,11 +52,11 @@ func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, prog
 	return pairs, err
 }
 
-func nextPair(pair credentials.Pair, purpose credentials.Purpose, config bootstrapv1.ClusterConfiguration, now time.Time) (credentials.Pair, error) {
+func nextPair(pair credentials.Pair, purpose credentials.Purpose, controlPlane *controlplanev1.KubeadmControlPlane, now time.Time) (credentials.Pair, error) {
 	if pair.Stage() != credentials.Single {
 		return pair.Advance(), nil
 	}
-	fresh, err := credentials.NewPairs(config, []credentials.Purpose{purpose}, now, rand.Reader)
+	fresh, err := credentials.NewPairs(controlPlane, controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration, []credentials.Purpose{purpose}, now, rand.Reader)
 	return pair.WithSuccessor(fresh[purpose]), err
 }
 

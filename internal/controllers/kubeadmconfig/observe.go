@@ -429,7 +429,7 @@ func generateMissingPairs(s *Snapshot) error {
 	}
 	missing := slices.DeleteFunc(requiredPurposes(*s), func(purpose credentials.Purpose) bool { return !s.Certificates[purpose].Missing })
 	var err error
-	s.FreshPairs, err = credentials.NewPairs(s.Config.Spec.ClusterConfiguration, missing, s.Now, rand.Reader)
+	s.FreshPairs, err = credentials.NewPairs(s.Config, s.Config.Spec.ClusterConfiguration, missing, s.Now, rand.Reader)
 	return err
 }
 

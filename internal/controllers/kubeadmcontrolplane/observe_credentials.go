@@ -158,7 +158,7 @@ func generateMissingPairs(s *Snapshot) error {
 	}
 	missing := slices.DeleteFunc(requiredPurposes(s.ControlPlane), func(purpose credentials.Purpose) bool { return !s.Certificates[purpose].Missing })
 	var err error
-	s.FreshPairs, err = credentials.NewPairs(s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration, missing, s.Now, rand.Reader)
+	s.FreshPairs, err = credentials.NewPairs(s.ControlPlane, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration, missing, s.Now, rand.Reader)
 	if secret := s.Certificates[credentials.ServiceAccount]; err == nil && takesDefaults(*s) && (secret.Missing || secret.IncompleteVersion != "") {
 		s.FreshDefaults, err = hardening.NewEntry(s.ControlPlane.Spec.KubeadmConfigSpec, rand.Reader)
 	}

@@ -3,8 +3,13 @@
 package credentials
 
 import (
+	"crypto/rand"
 	"slices"
+	"strings"
 	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 )
@@ -24,6 +29,22 @@ func TestRequired(t *testing.T) {
 		}
 		if SuppliedByUser(stacked, purpose) && purpose != APIServerEtcdClient {
 			t.Errorf("with stacked etcd the user supplies %s", purpose)
+		}
+	}
+}
+
+func TestDefaultKeysSignTokensWithRSA(t *testing.T) {
+	config := bootstrapv1.ClusterConfiguration{EncryptionAlgorithm: bootstrapv1.EncryptionAlgorithmECDSAP256}
+	for _, chosen := range []string{"", "true"} {
+		owner := &metav1.ObjectMeta{Annotations: map[string]string{DefaultKeysAnnotation: chosen}}
+		pairs, err := NewPairs(owner, config, Purposes(), time.Now(), rand.Reader)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for purpose, pair := range pairs {
+			if isRSA := strings.Contains(string(pair.Key), "RSA PRIVATE KEY"); isRSA != (purpose == ServiceAccount && chosen != "") {
+				t.Errorf("with the annotation %q, RSA for %s is %t", chosen, purpose, isRSA)
+			}
 		}
 	}
 }

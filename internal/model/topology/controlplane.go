@@ -67,6 +67,7 @@ func (b *builder) controlPlane(objects *Objects) error {
 		}
 	}
 	overlay(object.Object, fields)
+	b.chooseKeys(object)
 	objects.ControlPlane = object
 	objects.ControlPlaneHealthCheck = b.controlPlaneHealthCheck(name)
 	return setSpecHash(object)

@@ -49,6 +49,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/origin", On: anyObject, Role: Record, Type: text},
 	{Name: "slipway.dev/v1beta1-fields", On: anyObject, Role: Record, Type: object},
 	{Name: AppliedAnnotation, On: "Cluster, KubeadmControlPlane, MachineDeployment", Role: Record, Type: text},
+	{Name: "slipway.dev/default-keys", On: "KubeadmControlPlane", Role: Record, Type: text},
 	{Name: "slipway.dev/addons-report", On: "Cluster", Role: Record, Type: object},
 	{Name: "slipway.dev/allowed-step", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/allowed-upgrade", On: "Cluster", Role: Record, Type: text},
