@@ -6,6 +6,7 @@ package addons
 
 import (
 	_ "embed"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -58,6 +59,12 @@ func Manifest(name string) string {
 		return metrics
 	}
 	return ""
+}
+
+// SpeakersKey returns the Secret with which MetalLB's speakers recognize each other. It has no label, so it outlasts the add-on.
+func SpeakersKey(key string) string {
+	return "apiVersion: v1\nkind: Secret\nmetadata: {name: slipway-metallb-members, namespace: slipway-load-balancer}\n" +
+		"data: {secretkey: \"" + base64.StdEncoding.EncodeToString([]byte(key)) + "\"}\n"
 }
 
 // Pool returns the objects that give the load balancer its addresses, which are CIDRs or ranges FIRST-LAST.

@@ -8,6 +8,7 @@ package network
 import (
 	_ "embed"
 	"regexp"
+	"strings"
 )
 
 // ConfigMapName is the name of the ConfigMap with the manifest. Each namespace with clusters has one,
@@ -22,7 +23,19 @@ var manifest string
 
 // Manifest returns the objects of the pod network as a multi-document YAML. It is the same for all
 // clusters; the agent detects the differences between nodes.
-func Manifest() string { return manifest }
+func Manifest() string { return WithStartupProbe(manifest) }
+
+// WithStartupProbe makes the agent ready up to five seconds sooner. Only the creator of the DaemonSet states the probe, so that an update of
+// Slipway restarts no agent. It waits for ten minutes, because the liveness probe begins after it.
+func WithStartupProbe(text string) string {
+	const next = "        livenessProbe:\n"
+	return strings.Replace(text, next, `        startupProbe:
+          httpGet: {host: 127.0.0.1, port: 10283, path: /readyz}
+          periodSeconds: 1
+          timeoutSeconds: 5
+          failureThreshold: 600
+`+next, 1)
+}
 
 var imageLine = regexp.MustCompile(`(?m)^ *image: (\S+)$`)
 

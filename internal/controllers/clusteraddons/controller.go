@@ -9,6 +9,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
@@ -24,6 +26,8 @@ func Controller() engine.Controller[Snapshot, Status] {
 				return keysOf(cluster)
 			}).WhenChanged(watchedFields),
 			engine.Watches(&hostsv1.Host{}, clusterOfHost).WhenChanged(func(host client.Object) string { return fmt.Sprint(host.GetGeneration()) }).Optional(),
+			engine.Watches(&addonsv1.ClusterResourceSet{}, noCluster),
+			engine.Watches(&helmv1.HelmChartProxy{}, noCluster).Optional(),
 			engine.WatchesWorkloads(func(ctx context.Context, reader engine.Reader, event engine.WorkloadEvent) []engine.Key {
 				cluster := &clusterv1.Cluster{}
 				if reader.Get(ctx, event.Cluster, cluster, client.UnsafeDisableDeepCopy) != nil {
@@ -50,6 +54,9 @@ func keysOf(cluster client.Object) []engine.Key {
 	}
 	return []engine.Key{client.ObjectKeyFromObject(cluster)}
 }
+
+// noCluster is for kinds that only hold the groundwork back. The Nodes' events end that wait.
+func noCluster(context.Context, engine.Reader, client.Object) []engine.Key { return nil }
 
 func clusterOfHost(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
 	return slices.DeleteFunc(engine.ClusterOfHost(ctx, reader, host), func(key engine.Key) bool {

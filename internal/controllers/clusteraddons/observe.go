@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -34,9 +35,9 @@ type Snapshot struct {
 	Nodes []corev1.Node
 	// Hosts serve the Cluster. They are read only for a load balancer on the nodes' addresses.
 	Hosts []hostsv1.Host
-	// Addons has the add-ons that are due.
-	Addons      map[string]Found
-	LastFailure *plan.Failure
+	// Addons has the add-ons that are due, and Queued those that may get their groundwork before the Nodes are Ready.
+	Addons, Queued map[string]Found
+	LastFailure    *plan.Failure
 }
 
 // Found is the state of an add-on in a workload cluster.
@@ -61,7 +62,9 @@ type Found struct {
 	// Stopped are the Deployments that are scaled to zero.
 	Stopped []plan.Ref
 	// OwnedKey is the Secret of MetalLB's speakers while it has an owner.
-	OwnedKey      *plan.Ref
+	OwnedKey *plan.Ref
+	// FreshKey is for that Secret, if it is missing before an installation.
+	FreshKey      string
 	NodeBalancing NodeBalancing
 }
 
@@ -94,14 +97,15 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if s.Hosts, err = readHosts(ctx, reader, cluster); err != nil {
 		return s, err
 	}
-	v := survey{Reader: workload, cluster: cluster, labelled: map[schema.GroupVersionKind][]metav1.PartialObjectMetadata{}}
+	v := survey{Reader: workload, cluster: cluster, labelled: map[schema.GroupVersionKind]listing{}}
 	for _, name := range due(s) {
 		if s.Addons[name], err = v.find(ctx, name); err != nil {
 			s.ReadError = fmt.Sprintf("read the objects of %s: %s", name, addons.Excerpt(err.Error()))
-			break
+			return s, nil
 		}
 	}
-	return s, nil
+	s.Queued, err = v.findQueued(ctx, reader, s)
+	return s, err
 }
 
 // connect also reads the Nodes.
@@ -127,7 +131,28 @@ func connect(ctx context.Context, workloads engine.Workloads, s *Snapshot) (clie
 type survey struct {
 	client.Reader
 	cluster  *clusterv1.Cluster
-	labelled map[schema.GroupVersionKind][]metav1.PartialObjectMetadata
+	labelled map[schema.GroupVersionKind]listing
+}
+
+type listing struct {
+	objects []metav1.PartialObjectMetadata
+	err     error
+}
+
+// listLabelled sends the requests for all new kinds at once.
+func (v survey) listLabelled(ctx context.Context, kinds []schema.GroupVersionKind) {
+	answers := make([]listing, len(kinds))
+	var group sync.WaitGroup
+	for i, kind := range kinds {
+		var listed bool
+		if answers[i], listed = v.labelled[kind]; !listed {
+			group.Go(func() { answers[i].objects, answers[i].err = v.list(ctx, kind, client.HasLabels{addons.Label}) })
+		}
+	}
+	group.Wait()
+	for i, kind := range kinds {
+		v.labelled[kind] = answers[i]
+	}
 }
 
 func (v survey) list(ctx context.Context, kind schema.GroupVersionKind, options ...client.ListOption) ([]metav1.PartialObjectMetadata, error) {
@@ -145,17 +170,15 @@ func (v survey) find(ctx context.Context, name string) (found Found, err error) 
 	if name == addons.Policies && addons.ReportOf(v.cluster).Addons[addons.Encryption].State != "" {
 		kinds = slices.Concat(limitKinds, kinds) // removal is in reverse order
 	}
+	v.listLabelled(ctx, kinds)
 	for _, kind := range kinds {
-		objects, listed := v.labelled[kind]
-		if !listed {
-			if objects, err = v.list(ctx, kind, client.HasLabels{addons.Label}); meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
-				found.Unserved = append(found.Unserved, kind.Kind)
-			} else if err != nil {
-				return found, err
-			}
-			v.labelled[kind] = objects
+		answer := v.labelled[kind]
+		if meta.IsNoMatchError(answer.err) || apierrors.IsNotFound(answer.err) {
+			found.Unserved = append(found.Unserved, kind.Kind)
+		} else if answer.err != nil {
+			return found, answer.err
 		}
-		for _, object := range objects {
+		for _, object := range answer.objects {
 			// A user's copy of one of our objects has its label too.
 			if object.Labels[addons.Label] == name && strings.HasPrefix(object.Annotations[revisionAnnotation], identity(&object)) {
 				found.Objects = append(found.Objects, object)

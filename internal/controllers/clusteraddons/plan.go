@@ -53,7 +53,7 @@ func decide(s Snapshot) plan.Decision {
 	recheck := settledRecheck
 	steps := map[string]step{}
 	steps[addons.Policies], steps[addons.Encryption] = planNetwork(s)
-	for _, name := range addons.Reported {
+	for _, name := range startOrder {
 		next, planned := steps[name]
 		if !planned {
 			next = planAddon(s, name)
@@ -109,7 +109,7 @@ func writeReport(cluster *clusterv1.Cluster, report addons.Report) []plan.Action
 type step struct {
 	entry   addons.Entry
 	actions []plan.Action
-	// healing does not count as a change, which would make a ready cluster look as if it started.
+	// healing does not count as a change, which would make a ready cluster look as if it started, and a queued add-on as if it had begun.
 	healing []plan.Action
 	recheck time.Duration
 }
@@ -137,7 +137,9 @@ func planAddon(s Snapshot, name string) step {
 		return step{actions: []plan.Action{a.handOver()}}
 	case !selected:
 		return step{actions: a.remove("the Cluster does not select "+name, losses.OfAddon(s.Cluster, name))}
-	case !isDue, name == addons.Policies && found.Rival != "" && !nodesHaveStarted(s): // a ClusterResourceSet may still bring the network
+	case !isDue:
+		return step{entry: addons.Entry{State: addons.Queued}, healing: a.layGroundwork(s), recheck: waitRecheck}
+	case name == addons.Policies && found.Rival != "" && !nodesHaveStarted(s): // a ClusterResourceSet may still bring the network
 		return waitIn(addons.Queued, "", waitRecheck)
 	case found.Rival != "" && name != addons.Storage:
 		if name == addons.Metrics { // the user's server may verify the kubelets' certificates, which the DaemonSet renews
@@ -151,8 +153,10 @@ func planAddon(s Snapshot, name string) step {
 		return waitIn(addons.Queued, "", startRecheck)
 	case found.MissingImage != "":
 		return waitIn(addons.Lacking, found.MissingImage, waitRecheck)
-	case name != addons.LoadBalancer:
+	case name == addons.Policies:
 		return a.install(a.manifestOf(name))
+	case name != addons.LoadBalancer:
+		return a.installOptional(a.manifestOf(name))
 	case addons.OnNodeAddresses(s.Cluster):
 		return a.serveNodeAddresses(s)
 	}
@@ -160,7 +164,7 @@ func planAddon(s Snapshot, name string) step {
 		return problem
 	}
 	ranges, _ := addons.ParseRanges(addons.Addresses(s.Cluster)) // poolProblem has checked them
-	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
+	return a.installOptional(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
 }
 
 // poolProblem returns the wait for addresses that MetalLB can use; zero if the Cluster has them.

@@ -161,3 +161,39 @@ func TestAnotherProviderGetsNoPods(t *testing.T) {
 		t.Error("Hosts in the cluster of another provider get no add-ons")
 	}
 }
+
+func TestFirstWorkerOnAHostStartsTheAddons(t *testing.T) {
+	s := twoNodes()
+	s.Cluster.Status.Workers = &clusterv1.WorkersStatus{DesiredReplicas: new(int32(3))}
+	s.Nodes[0].Spec.ProviderID, s.Nodes[0].Labels = "slipway://server/claim", map[string]string{controlPlaneLabel: ""}
+	if nodesHaveStarted(*s) {
+		t.Error("the Pods would all start on the control plane")
+	}
+	if s.Nodes[1].Spec.ProviderID = "slipway://worker/claim"; !nodesHaveStarted(*s) {
+		t.Error("a slow host holds the add-ons back")
+	}
+}
+
+func TestGroundworkPrecedesTheNodes(t *testing.T) {
+	for name, test := range map[string]struct {
+		found Found
+		want  bool
+	}{"new": {Found{FreshKey: "key"}, true}, "rival": {Found{Rival: "another"}, false}, "no image": {Found{MissingImage: "none"}, false}} {
+		s := twoNodes()
+		s.Cluster.Status.Workers = &clusterv1.WorkersStatus{DesiredReplicas: new(int32(3))}
+		carryOut(s)
+		carryOut(s)
+		s.Queued = map[string]Found{addons.LoadBalancer: test.found}
+		actions, kinds := Plan(*s).Actions, map[string]bool{}
+		for _, action := range actions {
+			kinds[action.Target().Kind] = true
+		}
+		// A write of the Cluster would report the add-on as begun.
+		if kinds["Secret"] != test.want || kinds[addons.CRDKind.Kind] != test.want || kinds["DaemonSet"] || kinds["Deployment"] || kinds["Cluster"] {
+			t.Errorf("%s: the plan writes %v", name, kinds)
+		}
+		if test.want && len(plan.FirstGroup(actions))+len(plan.FirstGroup(actions[len(plan.FirstGroup(actions)):])) != len(actions) {
+			t.Errorf("%s: the %d writes are more than two groups", name, len(actions))
+		}
+	}
+}

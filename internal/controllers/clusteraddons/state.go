@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -24,6 +26,8 @@ import (
 
 // maxQueueTime ends the wait for a Node that may never come.
 const maxQueueTime = 2 * time.Minute
+
+const controlPlaneLabel = "node-role.kubernetes.io/control-plane"
 
 // hold returns the decision for a Cluster whose workload cluster is left alone.
 func hold(cluster *clusterv1.Cluster) *plan.Decision {
@@ -63,14 +67,20 @@ func due(s Snapshot) (names []string) {
 	return names
 }
 
-// nodesHaveStarted is false while the Pods of add-ons would take processor time from joining Nodes.
+// nodesHaveStarted is false while the Pods of add-ons would take processor time from joining Nodes. Hosts share no processors, so there
+// the first worker is enough.
 func nodesHaveStarted(s Snapshot) bool {
 	var count int32
 	for _, node := range s.Nodes {
-		if ready := readiness(node); ready.Status == corev1.ConditionTrue {
-			if count++; count >= desiredNodes(s.Cluster) || s.Now.Sub(ready.LastTransitionTime.Time) > maxQueueTime {
-				return true
-			}
+		ready := readiness(node)
+		if ready.Status != corev1.ConditionTrue {
+			continue
+		}
+		count++
+		_, isControlPlane := node.Labels[controlPlaneLabel]
+		isWorkerHost := !isControlPlane && strings.HasPrefix(node.Spec.ProviderID, hosts.ProviderIDPrefix)
+		if isWorkerHost || count >= desiredNodes(s.Cluster) || s.Now.Sub(ready.LastTransitionTime.Time) > maxQueueTime {
+			return true
 		}
 	}
 	return false

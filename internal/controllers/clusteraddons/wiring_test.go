@@ -122,6 +122,8 @@ func TestLifeOfAddons(t *testing.T) {
 	e.await(addons.Installed, addons.Metrics)
 	e.expect(true, ours(addons.Policies, "DaemonSet"), network.PoliciesFlag)
 	e.expect(true, pool(nil, nil)[0], "10.0.0.200-10.0.0.220")
+	e.expect(true, ours(addons.Policies, "DaemonSet"), "startupProbe")
+	e.expect(true, parse(manifests.SpeakersKey(""))[0], "secretkey")
 	e.applyNetworkAgain()
 	e.damage()
 	e.move()

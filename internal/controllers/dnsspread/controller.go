@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package dnsspread evicts one Pod of CoreDNS when all share a Node although another would take one. kubeadm asks the scheduler to spread
-// them, but they start on the first Node, and Kubernetes moves no running Pod (docs/adr/0092-no-single-server.md).
+// them, but they start on the first Node, and Kubernetes moves no running Pod (docs/adr/0092-no-single-server.md). In a new cluster it also
+// shortens the period of their readiness probe.
 package dnsspread
 
 import (
@@ -34,7 +35,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 				return []engine.Key{event.Cluster}
 			}),
 		},
-		Outputs: []engine.Output{engine.WritesWorkload(setKind, "patch"), engine.WritesWorkload(podKind, "evict")},
+		Outputs: []engine.Output{engine.WritesWorkload(deploymentKind, "patch"), engine.WritesWorkload(setKind, "patch"), engine.WritesWorkload(podKind, "evict")},
 		Observe: observe,
 		Object: func(s Snapshot) client.Object {
 			if s.Cluster == nil {

@@ -31,6 +31,8 @@ type Snapshot struct {
 	Cluster   *clusterv1.Cluster
 	ReadError string
 	Nodes     []corev1.Node
+	// Deployment is that of CoreDNS. It is read only while no Node is Ready; may be nil.
+	Deployment *appsv1.Deployment
 	// Set is the ReplicaSet of CoreDNS; nil if there is none, or during a rollout.
 	Set *appsv1.ReplicaSet
 	// Pods belong to Set, and have neither ended nor been deleted.
@@ -79,8 +81,19 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 
 func (s *Snapshot) read(ctx context.Context, workload client.Reader) error {
 	nodes, sets, pods, budgets := &corev1.NodeList{}, &appsv1.ReplicaSetList{}, &corev1.PodList{}, &policyv1.PodDisruptionBudgetList{}
-	if err := workload.List(ctx, nodes, client.UnsafeDisableDeepCopy); err != nil || len(nodes.Items) < 2 {
+	if err := workload.List(ctx, nodes, client.UnsafeDisableDeepCopy); err != nil {
 		return err
+	}
+	if !slices.ContainsFunc(nodes.Items, func(node corev1.Node) bool { return conditions.NodeReady(&node) }) {
+		deployment := &appsv1.Deployment{}
+		err := workload.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: addons.CoreDNS}, deployment)
+		if err == nil {
+			s.Deployment = deployment
+		}
+		return client.IgnoreNotFound(err)
+	}
+	if len(nodes.Items) < 2 {
+		return nil
 	}
 	system, labelled := client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels(addons.DNSPods)
 	err := workload.List(ctx, sets, system, labelled)

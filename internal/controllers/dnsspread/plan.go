@@ -61,6 +61,8 @@ func decide(s Snapshot) plan.Decision {
 	switch {
 	case s.ReadError != "":
 		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).RecheckAt(s.Now.Add(recheckInterval))
+	case hasSlowProbe(s):
+		return quickenProbe(s)
 	case s.Set == nil || replicas(s.Set) < 2 || !asksToSpread(s.Set.Spec.Template.Spec):
 		return plan.Converge("NothingToSpread")
 	case len(s.Pods) != replicas(s.Set) || slices.Contains(used, ""):

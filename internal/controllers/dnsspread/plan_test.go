@@ -103,3 +103,21 @@ func TestEvictionsEndUntilSomethingChanges(t *testing.T) {
 	s.Pods[0].Spec.NodeName = "a"
 	expect("after a drain", 3)
 }
+
+func TestOnlyANewCoreDNSGetsAQuickProbe(t *testing.T) {
+	for name, change := range map[string]func(*appsv1.Deployment){
+		"new":         func(*appsv1.Deployment) {},
+		"old":         func(d *appsv1.Deployment) { d.CreationTimestamp.Time = d.CreationTimestamp.Add(-time.Hour) },
+		"edited":      func(d *appsv1.Deployment) { d.Generation = 2 },
+		"other probe": func(d *appsv1.Deployment) { d.Spec.Template.Spec.Containers[0].ReadinessProbe.PeriodSeconds = 5 },
+		"no probe":    func(d *appsv1.Deployment) { d.Spec.Template.Spec.Containers[0].ReadinessProbe = nil },
+	} {
+		s := Snapshot{Now: time.Unix(1e9, 0), Cluster: &clusterv1.Cluster{}, Deployment: &appsv1.Deployment{}}
+		s.Deployment.Generation, s.Deployment.CreationTimestamp.Time = 1, s.Now
+		s.Deployment.Spec.Template.Spec.Containers = []corev1.Container{{ReadinessProbe: &corev1.Probe{PeriodSeconds: 10, FailureThreshold: 3}}}
+		change(s.Deployment)
+		if actions := Plan(s).Actions; len(actions) > 0 != (name == "new") {
+			t.Errorf("%s: the actions are %v", name, actions)
+		}
+	}
+}

@@ -7,6 +7,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// The readiness probe of CoreDNS in new clusters. A Pod may fail it for 30 seconds, as with kubeadm's.
+const DNSProbePeriod, DNSProbeFailures = 1, 30
+
 // DNSPods are the labels that the Service kube-dns selects.
 var DNSPods = map[string]string{"k8s-app": "kube-dns"}
 
