@@ -84,6 +84,14 @@ func Anonymous() Client {
 	}}
 }
 
+// Unverified returns the same user for a component of this machine, whose certificate no authority has signed.
+func (c Client) Unverified() Client {
+	transport := c.http.Transport.(*http.Transport).Clone()
+	transport.TLSClientConfig.InsecureSkipVerify, transport.DisableKeepAlives = true, true
+	c.http = &http.Client{Timeout: requestLimit, Transport: transport}
+	return c
+}
+
 // At returns the same user at another server.
 func (c Client) At(server string) Client {
 	c.Server = server
@@ -101,14 +109,20 @@ func (c Client) Get(path string, answer any) error { return c.send(http.MethodGe
 // Patch sends a strategic merge patch.
 func (c Client) Patch(path, patch string) error { return c.send(http.MethodPatch, path, patch, nil) }
 
-func (c Client) send(method, path, patch string, answer any) error {
-	request, err := http.NewRequest(method, c.Server+path, strings.NewReader(patch))
+// Put replaces an object.
+func (c Client) Put(path, object string) error { return c.send(http.MethodPut, path, object, nil) }
+
+// contentTypes has none for GET: /version refuses the header also without a body.
+var contentTypes = map[string]string{http.MethodPatch: "application/strategic-merge-patch+json", http.MethodPut: "application/json"}
+
+func (c Client) send(method, path, content string, answer any) error {
+	request, err := http.NewRequest(method, c.Server+path, strings.NewReader(content))
 	if err != nil {
 		return err
 	}
 	request.Header.Set("User-Agent", protocol.Name)
-	if patch != "" { // /version refuses the header also without a body
-		request.Header.Set("Content-Type", "application/strategic-merge-patch+json")
+	if kind := contentTypes[method]; kind != "" {
+		request.Header.Set("Content-Type", kind)
 	}
 	response, err := c.http.Do(request)
 	if err != nil {

@@ -16,6 +16,9 @@ func (u *update) beginAhead(mebibytes int64) {
 	if u.Has(dirty) || u.Has(idFile) && u.Get(idFile) != protocol.Ahead {
 		u.Failf("the machine has the files of another update")
 	}
+	if u.OK() {
+		u.removeUnusedImages()
+	}
 	u.Remove(idFile, attempt)
 	var disk unix.Statfs_t
 	u.Fail(unix.Statfs(u.Tree.At(folder), &disk))
@@ -32,13 +35,17 @@ func canSpare(needed, free, size int64) bool {
 	return free/3 >= needed && !crosses(15) && !crosses(10)
 }
 
-// finishAhead does the part of a preparation that depends neither on the spec nor on the node's files.
+// finishAhead does the slow parts of a preparation. Its Work is a guess, and may be empty.
 func (u *update) finishAhead(source string) {
 	if u.Get(idFile) != protocol.Ahead {
 		u.Failf("another process has prepared an update meanwhile")
 		return
 	}
 	u.stageImages()
+	u.importHarmless()
+	if u.OK() && u.Programs {
+		u.tryAhead()
+	}
 	u.SyncFileSystem(attempt)
 	u.Store(sourceFile, source)
 }

@@ -3,6 +3,8 @@
 package update
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -62,5 +64,67 @@ func TestAheadCausesNoEviction(t *testing.T) {
 		if canSpare(10, free, 1000) != want {
 			t.Errorf("with %d of 1000 free: want %t", free, want)
 		}
+	}
+}
+
+func TestTrialAheadCountsWhileItsInputsStay(t *testing.T) {
+	const work = `{"Kubeadm": "%s /opt/policy", "Programs": true, "Staged": true}`
+	for name, test := range map[string]struct {
+		ahead, changed string
+		trials         int
+	}{
+		"no change": {"good", "", 1}, "data": {"good", "/var/lib/etcd/db", 1}, "other settings": {"other", "", 2},
+		"new file": {"good", "/etc/new", 2}, "edited file": {"good", "/etc/with blank", 2}, "named file": {"good", "/opt/policy/a", 2},
+		"flags of the kubelet": {"good", kubeletFlags, 2}, "reboot": {"good", "/proc/sys/kernel/random/boot_id", 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newTestNode(t)
+			n.do("begin", protocol.Ahead, "0")
+			n.write(sourceFile, "a")
+			ahead := &update{Node: n.open(), Work: protocol.Work{Kubeadm: test.ahead + " /opt/policy", Programs: true, Staged: true}}
+			if ahead.tryAhead(); test.changed != "" {
+				n.write(test.changed, "another text")
+			}
+			n.do("begin", "good", "1", "base", "a")
+			expectError(t, n.try(fmt.Sprintf(work, "good"), "finish", "good"), "")
+			if trials := strings.Count(n.history(), "trial"); trials != test.trials {
+				t.Errorf("%d trials, want %d", trials, test.trials)
+			}
+		})
+	}
+}
+
+func TestFailedTrialAheadIsRepeated(t *testing.T) {
+	for _, mode := range []string{"refused", "untried"} {
+		t.Run(mode, func(t *testing.T) {
+			ahead := &update{Node: newTestNode(t).open(), Work: protocol.Work{Kubeadm: mode}}
+			if ahead.tryAhead(); !ahead.OK() || ahead.wasTriedAhead() {
+				t.Errorf("it counts as passed, or fails the transfer: %v", ahead.Err)
+			}
+		})
+	}
+}
+
+func TestOnlyHarmlessImagesPrecedeTheDrain(t *testing.T) {
+	const server, proxy, network = "k8s.io/kube-apiserver:v2 m sha256:1\n", "k8s.io/kube-proxy:v2 m sha256:2\n", "slipway.dev/network:v0 m sha256:"
+	n := newTestNode(t)
+	n.images = network + "3\n"
+	n.write(stagedImages, server+proxy+network+"4\n")
+	for _, digest := range []string{"1", "2", "4"} {
+		n.write(stagedBlob("sha256:"+digest), "{}")
+	}
+	imported := func() string {
+		return strings.Join(regexp.MustCompile(`kube-\w+|network`).FindAllString(n.tree.Text(imageArchive), -1), " ")
+	}
+	u := &update{Node: n.open()}
+	if u.importHarmless(); imported() != "kube-apiserver kube-proxy" {
+		t.Errorf("before the drain: %s; %v", imported(), u.Err)
+	}
+	n.images += server + proxy
+	if u.importImages(); imported() != "network" {
+		t.Errorf("after the drain: %s; %v", imported(), u.Err)
+	}
+	if u.removeUnusedImages(); !strings.HasSuffix(n.history(), "images remove k8s.io/kube-apiserver:v2") {
+		t.Errorf("an unused attempt ends with: %s", n.calls[len(n.calls)-1])
 	}
 }

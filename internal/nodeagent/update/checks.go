@@ -3,7 +3,6 @@
 package update
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/kubeapi"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 )
 
@@ -51,14 +51,6 @@ func (u *update) startAndCheck(strict bool) {
 			u.refuseOverrides(u.Node, argv)
 		}
 	}
-}
-
-// request sends a GET with the kubelet's credentials.
-func (u *update) request(path string, flags ...string) (answer string, ok bool) {
-	asked := u.Aside()
-	argv := []string{"kubectl", "--kubeconfig=/etc/kubernetes/kubelet.conf", "--cache-dir=" + attempt + "/cache", "--request-timeout=5s", "get", "--raw", path}
-	answer = asked.RunWithin(20*time.Second, nil, append(argv, flags...)...)
-	return answer, asked.OK()
 }
 
 func (u *update) unitLog(unit string) string {
@@ -106,8 +98,7 @@ const settleTime = 1500 * time.Millisecond
 // leaseAge is the time since this kubelet has renewed its Lease.
 func (c *check) leaseAge() (age time.Duration, renewed bool) {
 	var lease struct{ Spec struct{ RenewTime time.Time } }
-	answer, _ := c.request("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/" + c.NodeName)
-	err := json.Unmarshal([]byte(answer), &lease)
+	err := c.get("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/"+c.NodeName, &lease)
 	return max(0, c.Now().Sub(lease.Spec.RenewTime)), err == nil && lease.Spec.RenewTime.After(c.kubeletBegan)
 }
 
@@ -140,12 +131,8 @@ func (c *check) isHealthy(want node.Container) bool {
 	if asked := c.Aside(); probe.Path == "" {
 		return len(asked.Tasks(asked.Containers(want.Name)...)) > 0
 	}
-	// kubectl would take processor time from a component that starts.
-	if !c.Listens(probe.Port) {
-		return false
-	}
-	_, ok := c.request(probe.Path, "--server="+want.HealthProbe().Server(), "--insecure-skip-tls-verify")
-	return ok
+	kubelet, err := c.client(kubeapi.KubeletConfig)
+	return err == nil && c.Listens(probe.Port) && kubelet.Unverified().At(want.HealthProbe().Server()).Get(probe.Path, nil) == nil
 }
 
 func (c *check) awaitComponent(name string) {

@@ -25,7 +25,12 @@ func Run(n *node.Node, command, id string, args []string, input io.Reader, outpu
 	case command == "begin" && id == protocol.Ahead && len(args) == 1:
 		u.inTurn(func() { u.beginAhead(u.number(args[0])) })
 	case command == "finish" && id == protocol.Ahead && len(args) == 1:
+		if json.NewDecoder(input).Decode(&u.Work) != nil {
+			u.Work = protocol.Work{}
+		}
 		u.inTurn(func() { u.finishAhead(args[0]) })
+	case command == "facts":
+		u.Fail(json.NewEncoder(output).Encode(u.facts()))
 	case command == "begin" && (len(args) == 2 || len(args) == 3):
 		u.inTurn(func() {
 			u.begin(id, u.number(args[0]), args[1], cmp.Or(args[2:]...))
@@ -130,6 +135,9 @@ func (u *update) cleanUp(id string) {
 	}
 	u.removeUnit()
 	success := u.Get(stateFile) == succeeded
+	if !success {
+		u.removeUnusedImages()
+	}
 	if success || !u.Has(dirty) {
 		u.removeOld()
 	}

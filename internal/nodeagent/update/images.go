@@ -18,7 +18,10 @@ import (
 const (
 	stagedImages = attempt + "/images"
 	imageArchive = attempt + "/images.tar"
-	pinnedLabel  = "io.cri-containerd.pinned"
+	// importedImages have been imported before the drain. addedImages are those of the control plane that the node lacked.
+	importedImages = attempt + "/imported"
+	addedImages    = attempt + "/added"
+	pinnedLabel    = "io.cri-containerd.pinned"
 )
 
 type image struct{ name, mediaType, digest string }
@@ -46,8 +49,8 @@ func digestOf(list, name string) string {
 	return ""
 }
 
-// writeArchive writes the staged images in the OCI layout. It needs no layers: containerd does not read one whose snapshot exists.
-func (u *update) writeArchive() {
+// writeArchive writes staged images in the OCI layout. It needs no layers: containerd does not read one whose snapshot exists.
+func (u *update) writeArchive(images []image) {
 	var content bytes.Buffer
 	archive := tar.NewWriter(&content)
 	add := func(name, text string) {
@@ -61,7 +64,7 @@ func (u *update) writeArchive() {
 		}
 	}
 	var manifests []any
-	for _, one := range parseImages(u.Get(stagedImages)) {
+	for _, one := range images {
 		size := u.Size(stagedBlob(one.digest))
 		if size == 0 {
 			u.Failf("the manifest of the image %.200q is missing; run slipway image build again", one.name)
@@ -77,15 +80,58 @@ func (u *update) writeArchive() {
 	u.Do(func() error { return u.Tree.Commit(imageArchive, &content) })
 }
 
+// pendingImages returns the staged images that an import has yet to bring to the list of the node.
+func (u *update) pendingImages(list string) []image {
+	return slices.DeleteFunc(parseImages(u.Get(stagedImages)), func(one image) bool {
+		return u.Listed(importedImages, one.name) && digestOf(list, one.name) == one.digest
+	})
+}
+
+func (u *update) runImport(images []image) {
+	if len(images) > 0 {
+		u.writeArchive(images)
+		u.Ctr("images", "import", "--local", "--label="+pinnedLabel+"=pinned", "--label=io.cri-containerd.image=managed", imageArchive)
+	}
+}
+
+// importHarmless imports the images that give no name another content, so no Pod can notice them. That shortens the time without Pods.
+func (u *update) importHarmless() {
+	list, added, imported := u.Ctr("images", "list"), u.Lines(addedImages), u.Lines(importedImages)
+	var harmless []image
+	for _, one := range u.pendingImages(list) {
+		present := digestOf(list, one.name)
+		if present == "" && controlPlaneImage.MatchString(one.name) {
+			added = append(added, one.name)
+		}
+		if present == "" || present == one.digest {
+			harmless, imported = append(harmless, one), append(imported, one.name)
+		}
+	}
+	u.Store(addedImages, strings.Join(added, "\n"))
+	u.runImport(harmless)
+	u.Store(importedImages, strings.Join(imported, "\n"))
+}
+
+var controlPlaneImage = regexp.MustCompile(`/(etcd|kube-apiserver|kube-controller-manager|kube-scheduler):`)
+
+// removeUnusedImages undoes importHarmless for an attempt that has not changed the node, because the kubelet collects no pinned image.
+// Those of add-ons stay: kube-proxy and CoreDNS follow the control plane, and may use them already.
+func (u *update) removeUnusedImages() {
+	if added := u.Lines(addedImages); len(added) > 0 && !u.Has(dirty) {
+		u.Aside().Ctr(append([]string{"images", "remove"}, added...)...)
+	}
+}
+
 // importImages keeps an image whose name gets another content under a second name, for a rollback.
 func (u *update) importImages() {
-	for _, one := range parseImages(u.Ctr("images", "list")) {
+	list := u.Ctr("images", "list")
+	for _, one := range parseImages(list) {
 		if next := digestOf(u.Get(stagedImages), one.name); next != "" && next != one.digest && !u.Listed(savedImages, one.name) {
 			u.Ctr("images", "tag", "--local", "--force", one.name, secondName(one.name))
 			u.Add(savedImages, one.name)
 		}
 	}
-	u.Ctr("images", "import", "--local", "--label="+pinnedLabel+"=pinned", "--label=io.cri-containerd.image=managed", imageArchive)
+	u.runImport(u.pendingImages(list))
 }
 
 // slipway.dev/before-update is the repository in which a node keeps the images that an update in place replaces.

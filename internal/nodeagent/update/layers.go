@@ -62,7 +62,7 @@ func (u *update) stageImages() {
 	if works {
 		u.copyLayers()
 		u.Store(stagedImages, u.Ctr("--address="+stagedSocket, "images", "list"))
-		u.writeArchive()
+		u.writeArchive(parseImages(u.Get(stagedImages))) // it finds a missing manifest before any change
 	}
 	cancel()
 	if err := <-ended; !works {

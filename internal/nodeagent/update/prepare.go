@@ -31,6 +31,7 @@ func (u *update) begin(id string, mebibytes int64, base, source string) {
 	u.removeUnit()
 	takesOver := u.Get(idFile) == protocol.Ahead && u.Has(sourceFile)
 	if !takesOver {
+		u.removeUnusedImages()
 		u.Remove(idFile, attempt)
 	}
 	if !u.Has(dirty) || u.Get(old+"/base") != base {
@@ -55,8 +56,9 @@ const endpointAnnotation = "kubeadm.kubernetes.io/kube-apiserver.advertise-addre
 // facts prefers the cluster's configuration of kubelets, because the node's own includes the old patches.
 func (u *update) facts() protocol.Facts {
 	const last = folder + "/kubelet-config.json" // serves while the API is down
-	if answer, ok := u.request("/api/v1/namespaces/kube-system/configmaps/kubelet-config"); ok {
-		u.Store(last, answer)
+	var answer json.RawMessage
+	if u.get("/api/v1/namespaces/kube-system/configmaps/kubelet-config", &answer) == nil {
+		u.Store(last, string(answer))
 	}
 	var shared struct{ Data struct{ Kubelet string } }
 	_ = json.Unmarshal([]byte(u.Get(last)), &shared) // empty if the API has never answered
@@ -73,19 +75,14 @@ func (u *update) finish(id string) {
 	if u.Get(idFile) != id || u.Get(stateFile) != "" {
 		u.Failf("another process has prepared an update meanwhile")
 	}
-	work, _ := json.Marshal(u.Work) // only strings
-	u.Store(workFile, string(work))
-	u.Store(kubeadmFile, u.Kubeadm)
-	u.Store(filesScript, u.Files)
 	u.Do(func() error { return u.Tree.Write(attempt+"/"+protocol.UpdateUnit, unitText) })
 	if u.Programs && !u.Staged && u.OK() {
 		u.stageImages()
 	}
-	if u.Programs && u.OK() {
-		u.Store(programList, strings.Join(u.differingPrograms(staged), "\n"))
-	}
+	u.storeWork()
 	u.checkSpace()
-	if u.refuseCopies(); u.OK() {
+	u.refuseCopies()
+	if u.OK() && !u.wasTriedAhead() {
 		tryOut(u)
 	}
 	if refusal, ok := errors.AsType[blamed](u.Err); ok {
@@ -97,8 +94,23 @@ func (u *update) finish(id string) {
 	for _, path := range u.Lines(programList) {
 		u.save(path)
 	}
+	if u.Programs {
+		u.importHarmless()
+	}
 	u.SyncFileSystem(attempt)
 	u.Store(stateFile, prepared)
+}
+
+// storeWork writes the files that the trial and the unit read.
+func (u *update) storeWork() {
+	work, _ := json.Marshal(u.Work) // only strings
+	u.Store(workFile, string(work))
+	u.Store(kubeadmFile, u.Kubeadm)
+	u.Store(filesScript, u.Files)
+	u.Remove(programList)
+	if u.Programs && u.OK() {
+		u.Store(programList, strings.Join(u.differingPrograms(staged), "\n"))
+	}
 }
 
 // differingPrograms returns the node's paths of the files below a staged folder that the update must install.

@@ -41,6 +41,7 @@ func (u *update) stopComponents(renew bool) {
 	u.report("stopping the control plane")
 	u.Systemctl("stop", kubeletUnit)
 	u.Stop(u.toRestart(node.ControllerManager, node.Scheduler), 10*time.Second)
+	u.releaseLease()
 	u.handOver()
 	var group sync.WaitGroup
 	renewal := &update{Node: u.Aside(), Work: u.Work, starts: u.starts}

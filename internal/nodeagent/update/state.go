@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/kubeapi"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
@@ -82,6 +83,8 @@ type update struct {
 	// starts counts the runs of the unit, and began is the time of this one.
 	starts int
 	began  time.Time
+	// kubelet keeps its connection between polls.
+	kubelet kubeapi.Client
 }
 
 // Runs reports whether the unit has work.

@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 	log.SetOutput(io.Discard)
 	reserveBytes = 1
 	tryOut = func(u *update) {
+		u.Run("trial")
 		if u.Kubeadm == "untried" {
 			u.conclusive(node.ErrKilled)
 		}
@@ -54,6 +55,8 @@ type testNode struct {
 	fuse int
 	// issued is the certificate that kubeadm writes, and endpoint the address of the API server.
 	issued, endpoint string
+	// images is the list of containerd, and lease that of the controller managers.
+	images, lease string
 }
 
 var (
@@ -92,6 +95,7 @@ func newTestNode(t *testing.T) *testNode {
 			n.write(path, content)
 		}
 	}
+	n.serveAPI()
 	return n
 }
 
@@ -167,8 +171,8 @@ func (n *testNode) Exec(_ context.Context, _ []string, argv ...string) (string, 
 		return "7", nil
 	case has("journalctl"):
 		return "unknown flag: --bad\nI0101 more", nil
-	case has("leases") && !n.kubeletIs("offline") && !n.kubeletIs("bad"):
-		return `{"spec": {"renewTime": "2200-01-01T00:00:00.000000Z"}}`, nil
+	case has("images list"):
+		return n.images, nil
 	case has("sh -e"):
 		n.write("/etc/with blank", "new")
 		n.write("/etc/"+mode, "new")

@@ -60,10 +60,13 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 	if done, err := on.node.Updater.Stage(ctx, staging); !done {
 		return err
 	}
+	return o.Agent.Run(ctx, on.node, withWork(command("finish", prepare.ID), work))
+}
+
+func withWork(call access.Call, work protocol.Work) access.Call {
 	input, _ := json.Marshal(work) // only strings
-	finish := command("finish", prepare.ID)
-	finish.Input = io.NewSectionReader(bytes.NewReader(input), 0, int64(len(input)))
-	return o.Agent.Run(ctx, on.node, finish)
+	call.Input = io.NewSectionReader(bytes.NewReader(input), 0, int64(len(input)))
+	return call
 }
 
 // readInput reads the objects that the bootstrap data of a new machine would depend on.
