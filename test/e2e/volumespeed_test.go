@@ -97,17 +97,19 @@ func (c hostCluster) measureMove(t *testing.T, change string) map[string]float64
 		}
 	}
 	got := <-ended
-	logf(t, "%s", got.stdout)
+	logf(t, "%s%s", got.stderr, got.stdout)
 	figures["command s"] = time.Since(began).Seconds() - changing - 30 // for which the Pod must stay ready
-	for _, found := range regexp.MustCompile(`(first|last) pass [^,]* in (\w[\w.]*s)`).FindAllStringSubmatch(got.stdout, -1) {
+	for _, found := range regexp.MustCompile(`(first pass|last pass|Pods ready) [^,]*(?:in|after) (\w[\w.]*s)`).FindAllStringSubmatch(got.stdout, -1) {
 		took, err := time.ParseDuration(found[2])
 		c.must(err)
-		figures[found[1]+" pass s"] = took.Seconds()
+		figures[found[1]+" s"] = took.Seconds()
 	}
 	if got.exitCode != 0 || figures["agent MiB"] == 0 {
 		t.Fatalf("no move was measured: %s", got)
 	}
-	figures["command / rsync"] = figures["command s"] / (figures["rsync first s"] + figures["rsync last s"])
+	restart, rsyncTook := figures["Pods ready s"]-changing-figures["last pass s"], figures["rsync first s"]+figures["rsync last s"]
+	figures["command / rsync"] = figures["command s"] / rsyncTook
+	figures["no restart s"], figures["no restart / rsync"] = figures["command s"]-restart, (figures["command s"]-restart)/rsyncTook
 	figures["last / first"] = figures["last pass s"] / figures["first pass s"]
 	return figures
 }

@@ -55,6 +55,34 @@ func (p place) attributes() (map[string]string, error) {
 	return all, nil
 }
 
+// readFileDetails is readDetails for a regular file that is open. Most have no attributes, and a path through /proc is slow.
+func (p place) readFileDetails(file int, e *entry) error {
+	if hasNoAttributes(file) {
+		return nil
+	}
+	return p.readDetails(e)
+}
+
+func hasNoAttributes(file int) bool {
+	size, err := unix.Flistxattr(file, nil)
+	return size == 0 && err == nil
+}
+
+// writeFileDetails is writeDetails for a regular file that is open.
+func (p place) writeFileDetails(file int, e *entry) error {
+	if len(e.Attributes) > 0 || !hasNoAttributes(file) {
+		return p.writeDetails(e)
+	}
+	if err := unix.Fchown(file, int(e.UID), int(e.GID)); err != nil {
+		return fmt.Errorf("set its owner: %w", err)
+	}
+	return cmp.Or(unix.Fchmod(file, e.Mode&0o7777), p.writeTime(e))
+}
+
+func (p place) writeTime(e *entry) error {
+	return unix.UtimesNanoAt(p.dir, p.name, []unix.Timespec{{Nsec: unix.UTIME_OMIT}, e.Modified}, unix.AT_SYMLINK_NOFOLLOW)
+}
+
 // writeDetails sets the owner first, because that clears capabilities and the setuid bit.
 func (p place) writeDetails(e *entry) error {
 	if err := unix.Fchownat(p.dir, p.name, int(e.UID), int(e.GID), unix.AT_SYMLINK_NOFOLLOW); err != nil {
@@ -75,5 +103,5 @@ func (p place) writeDetails(e *entry) error {
 	if !e.is(unix.S_IFLNK) {
 		err = unix.Fchmodat(p.dir, p.name, e.Mode&0o7777, 0)
 	}
-	return cmp.Or(err, unix.UtimesNanoAt(p.dir, p.name, []unix.Timespec{{Nsec: unix.UTIME_OMIT}, e.Modified}, unix.AT_SYMLINK_NOFOLLOW))
+	return cmp.Or(err, p.writeTime(e))
 }

@@ -94,17 +94,25 @@ func verify(top string, stored io.Reader) error {
 	buffer := make([]byte, chunkSize)
 	err = walk(top, false, func(at place, got *entry, _ *unix.Stat_t) error {
 		want := m.next.Entry
-		if m.advance(); want == nil {
+		m.advance()
+		var err error
+		switch {
+		case want == nil:
 			return errDiffers
-		} else if want.Same {
+		case want.Same:
 			got.Attributes = want.Attributes
-		} else if err := at.readDetails(got); err != nil {
-			return err
+		case got.is(unix.S_IFREG):
+			err = verifyFile(at, got, m, buffer)
+		default:
+			err = at.readDetails(got)
 		}
-		if !equal(got, want) {
+		for err == nil && m.next.Chunk != nil {
+			m.advance()
+		}
+		if err == nil && !equal(got, want) {
 			return errDiffers
 		}
-		return verifyBlocks(at, m, buffer)
+		return err
 	})
 	if err == nil && m.next.Entry != nil {
 		return m.next.Entry.failure(errDiffers)
@@ -118,19 +126,14 @@ func equal(a, b *entry) bool {
 		a.Device == b.Device && a.Target == b.Target && maps.Equal(a.Attributes, b.Attributes))
 }
 
-func verifyBlocks(at place, m *manifest, buffer []byte) (err error) {
-	for m.next.Chunk != nil && m.next.Chunk.Sent == 0 {
-		m.advance()
-	}
-	if m.next.Chunk == nil {
-		return nil
-	}
+// verifyFile reads the details of a file into its entry, and compares the blocks that have been sent.
+func verifyFile(at place, e *entry, m *manifest, buffer []byte) error {
 	file, err := at.open(unix.O_RDONLY)
 	if err != nil {
 		return err
 	}
 	defer closeFile(file)
-	for ; err == nil && m.next.Chunk != nil; m.advance() {
+	for err = at.readFileDetails(file, e); err == nil && m.next.Chunk != nil; m.advance() {
 		c := m.next.Chunk
 		err = c.runs(c.Sent, func(from, to int) error {
 			err := readAt(file, buffer[from:to], c.Offset+int64(from))

@@ -64,13 +64,13 @@ func (s *sender) visit(at place, e *entry, stat *unix.Stat_t) error {
 	if !e.Fresh && old.Inode == stat.Ino && old.Changed == stat.Ctim && old.Size == e.Size {
 		return s.repeat(old)
 	}
-	if err := at.readDetails(e); err != nil {
-		return err
-	}
 	if e.Mode&unix.S_IFMT == unix.S_IFREG && time.Unix(stat.Ctim.Unix()).Before(s.settled) {
 		e.Inode, e.Changed = stat.Ino, stat.Ctim
 	}
 	if !e.is(unix.S_IFREG) {
+		if err := at.readDetails(e); err != nil {
+			return err
+		}
 		return s.encoder.Encode(message{Entry: e})
 	}
 	file, err := at.openRegular(unix.O_RDONLY)
@@ -78,6 +78,9 @@ func (s *sender) visit(at place, e *entry, stat *unix.Stat_t) error {
 		return err
 	}
 	defer closeFile(file)
+	if err := at.readFileDetails(file, e); err != nil {
+		return err
+	}
 	if e.Clone, err = s.clones.clone(file, e); err != nil {
 		return err
 	}

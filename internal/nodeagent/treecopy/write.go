@@ -84,7 +84,7 @@ func (w *writer) write(at place, exists bool) error {
 	case e.Clone != "" && w.clones != "":
 		err = placeClone(filepath.Join(w.clones, e.Clone), at)
 	case e.is(unix.S_IFREG):
-		err = w.writeFile(at, e)
+		return e.failure(w.writeFile(at, e))
 	case e.is(unix.S_IFLNK):
 		err = unix.Symlinkat(e.Target, at.dir, at.name)
 	default:
@@ -160,6 +160,13 @@ func (w *writer) writeFile(at place, e *entry) error {
 		return err
 	}
 	defer closeFile(file)
+	if err := w.writeContent(file, e); err != nil {
+		return err
+	}
+	return at.writeFileDetails(file, e)
+}
+
+func (w *writer) writeContent(file int, e *entry) (err error) {
 	var filled, queued int64
 	holeUpTo := func(end int64) error {
 		if e.Fresh || end <= filled {
