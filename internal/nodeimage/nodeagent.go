@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/go-logr/logr"
 	"golang.org/x/tools/txtar"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
@@ -42,6 +43,7 @@ func FindAgent(ctx context.Context, architecture string) (string, error) {
 	if native && isStatic(ownProgram) {
 		return ownProgram, nil
 	}
+	logr.FromContextOrDiscard(ctx).Info("compiling the agent of nodes, which takes up to a minute", "architecture", architecture)
 	path, err := compileAgent(ctx, architecture)
 	switch {
 	case err == nil:

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
@@ -19,21 +20,27 @@ import (
 )
 
 // FindRestic returns restic for the machines of an architecture, from the cache or the installed package, or else compiles it.
-func FindRestic(ctx context.Context, architecture string) (string, error) {
+// Before it compiles, it calls compiles, unless that is nil.
+func FindRestic(ctx context.Context, architecture string, compiles func()) (string, error) {
 	cache, err := bundles.CacheDir("")
 	if err != nil || !slices.Contains(bundles.Architectures, architecture) {
 		return "", cmp.Or(err, fmt.Errorf("the architecture %.20q is not supported", architecture))
 	}
 	path := bundles.ResticPath(cache, architecture)
 	// The controllers of a cluster that manages itself have only this file, in a cache that they cannot write.
-	if err := obtainRestic(ctx, architecture, path); err != nil && !isStatic(path) {
+	if err := obtainRestic(ctx, architecture, path, compiles); err != nil && !isStatic(path) {
 		return "", err
 	}
 	return path, nil
 }
 
-func obtainRestic(ctx context.Context, architecture, path string) error {
-	target, _, err := parts.NewAcquisitions(buildenv.Options{}, architecture)
+func obtainRestic(ctx context.Context, architecture, path string, compiles func()) error {
+	o := buildenv.Options{Progress: func(phase string, done bool, _ string) {
+		if compiles != nil && !done && strings.HasPrefix(phase, "Compiling") {
+			compiles()
+		}
+	}}
+	target, _, err := parts.NewAcquisitions(o, architecture)
 	if err != nil {
 		return err
 	}
@@ -45,7 +52,7 @@ func obtainRestic(ctx context.Context, architecture, path string) error {
 	if missing, err := target.Missing(set); err != nil || len(missing) == 0 && isStatic(path) {
 		return err
 	}
-	ctx, unlock, err := buildenv.LockCache(ctx, buildenv.Options{}, target.Cache)
+	ctx, unlock, err := buildenv.LockCache(ctx, o, target.Cache)
 	if err != nil {
 		return err
 	}

@@ -188,7 +188,7 @@ func (w *frozenWorld) interrupt(pod testPod) (agent int, result func(string) vol
 // saved returns the start of a file in the draft of a claim.
 func (w *frozenWorld) saved(result volumetasks.Result, claim int, name string) []byte {
 	w.Helper()
-	program, err := w.operator.FindRestic(w.Context(), runtime.GOARCH)
+	program, err := w.operator.FindRestic(w.Context(), runtime.GOARCH, nil)
 	w.must(err)
 	repository := filepath.Join(w.root, "store", demo.String(), "volumes", w.record.Volumes[claim].Claim())
 	return []byte(w.shell(`mkdir -p "$2/snapshots"; cp "$2/drafts/$3" "$2/snapshots/"

@@ -32,8 +32,8 @@ type Operator struct {
 	Workloads engine.Workloads
 	Machines  access.Provider
 	Agent     access.Agent
-	// FindRestic returns the path of the program for an architecture.
-	FindRestic func(ctx context.Context, architecture string) (string, error)
+	// FindRestic returns the path of the program for an architecture. It calls compiles before it has to compile it.
+	FindRestic func(ctx context.Context, architecture string, compiles func()) (string, error)
 
 	runner *jobs.Runner[plan.Ref, volumetasks.Job]
 	// The slots are for scheduled work. A person or a stopped application never waits for one.
@@ -170,6 +170,10 @@ func (j *job) newFolders() (list []string) {
 		list = append(list, v.Folder)
 	}
 	return list
+}
+
+func (j *job) setCompiling(compiling bool) {
+	j.runner.Update(j.Owner, func(job *jobs.Job[volumetasks.Job]) { job.State.Compiling = compiling })
 }
 
 func (j *job) progress(done int64) {

@@ -142,11 +142,12 @@ func (o *onlyConnection) Accept() (net.Conn, error) {
 
 func (o *onlyConnection) Addr() net.Addr { return o.LocalAddr() }
 
-func (o *Operator) serveRestic(w http.ResponseWriter, r *http.Request) {
+func (j *job) serveRestic(w http.ResponseWriter, r *http.Request) {
 	architecture := r.PathValue("architecture")
-	known, _ := o.programs.Load(architecture)
+	known, _ := j.programs.Load(architecture)
 	if known == nil || r.Method == http.MethodGet { // the cache may have changed
-		path, err := o.FindRestic(r.Context(), architecture)
+		path, err := j.FindRestic(r.Context(), architecture, func() { j.setCompiling(true) })
+		j.setCompiling(false)
 		sum := sha256.New()
 		if err == nil {
 			err = copyFile(sum, path)
@@ -156,7 +157,7 @@ func (o *Operator) serveRestic(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		known = [2]string{hex.EncodeToString(sum.Sum(nil)), path}
-		o.programs.Store(architecture, known)
+		j.programs.Store(architecture, known)
 	}
 	if w.Header().Set("ETag", known.([2]string)[0]); r.Method == http.MethodGet {
 		_ = copyFile(w, known.([2]string)[1]) // the agent compares the sum

@@ -92,7 +92,7 @@ func (w *world) restoreBackup(id string) {
 // restic runs the program as a user does, on the folder of the store.
 func (w *world) restic(args ...string) {
 	w.Helper()
-	program, err := nodeimage.FindRestic(w.Context(), runtime.GOARCH)
+	program, err := nodeimage.FindRestic(w.Context(), runtime.GOARCH, nil)
 	w.must(err)
 	command := exec.Command(program, append([]string{"--no-cache", "--repo", w.root + repositoryFolder}, args...)...)
 	command.Env = []string{"RESTIC_PASSWORD=secret"}

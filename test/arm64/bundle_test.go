@@ -62,7 +62,7 @@ func TestBundleWithoutGo(t *testing.T) {
 	buildtest.Succeed(t, slipway("image", "add-package", findPackage(t, "*-linux-arm64.tar.gz")), slipway("image", "add-package", findPackage(t, "*_arm64.deb")))
 	agent, err := nodeimage.FindAgent(t.Context(), "arm64")
 	buildtest.Succeed(t, err)
-	restic, err := nodeimage.FindRestic(t.Context(), "arm64")
+	restic, err := nodeimage.FindRestic(t.Context(), "arm64", nil)
 	buildtest.Succeed(t, err, parts.CheckArchitecture("arm64", agent, restic), slipway(build...))
 	buildtest.Succeed(t, nodeimage.WriteAddonImages(t.Context(), buildenv.Options{}, "arm64", filepath.Join(home, "addons.tar")))
 

@@ -30,7 +30,7 @@ func Plan(snapshot Snapshot) plan.Plan[storagev1.VolumeTaskStatus] {
 	decided := s.decide()
 	status := s.status(decided.Outcome)
 	if !s.record.Step.Ended() || conditions.HasStatus(status.GetConditions(), storagev1.PodsStoppedCondition, metav1.ConditionTrue) {
-		decided = decided.RecheckAt(s.Now.Add(s.pollInterval()))
+		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(s.pollInterval())))
 	}
 	return plan.New(decided, status)
 }
@@ -144,6 +144,8 @@ func (s *state) await(run volumetasks.Run, loss plan.Loss, doing string) *plan.D
 		return s.act(doing, s.operate(run).Taking(loss))
 	case !s.Job.Running:
 		return nil
+	case s.Job.Compiling:
+		return s.wait("compiling restic, which takes a minute or two at its first use")
 	}
 	return s.wait("%s", doing)
 }

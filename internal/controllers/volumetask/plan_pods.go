@@ -103,7 +103,8 @@ func (s *state) awaitSteady() *plan.Decision {
 		return s.save("its Pods are ready")
 	}
 	if s.Now.Sub(s.record.Ready) < steadyFor {
-		return s.wait("the Pods are ready on Node %s, and must stay so for %s", s.record.Target.Node, steadyFor)
+		waiting := s.wait("the Pods are ready on Node %s, and must stay so for %s", s.record.Target.Node, steadyFor)
+		return new(waiting.RecheckAt(s.record.Ready.Add(steadyFor)))
 	}
 	return nil
 }

@@ -73,6 +73,8 @@ type Job struct {
 	Verb    Verb
 	Inputs  string
 	Running bool
+	// Compiling is true while the job waits for restic.
+	Compiling bool
 	// Done counts the bytes that the job has read.
 	Done  int64
 	Ended time.Time

@@ -59,7 +59,8 @@ func (h *hosts) prepare(ctx context.Context) error {
 	}
 	h.Begin("Delivering the controllers' image and the bundles")
 	for _, bundle := range needed {
-		if _, err := nodeimage.FindRestic(ctx, bundle.Architecture); err != nil {
+		compiles := func() { h.Note("restic is compiled for the backups of volumes, which takes a minute or two") }
+		if _, err := nodeimage.FindRestic(ctx, bundle.Architecture, compiles); err != nil {
 			h.Note(fmt.Sprintf("backups of volumes will need /usr/local/bin/restic on %s hosts: %v", bundle.Architecture, err))
 		}
 	}
