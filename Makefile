@@ -40,12 +40,23 @@ go:
 prerequisites: go
 	@hack/prerequisites images && hack/prerequisites engine
 
+BUILD = $(FAST_GO) build -ldflags "-s -w -X main.version=$$(git describe --tags --always --dirty 2>/dev/null || echo dev)" -o bin/slipway ./cmd/slipway
 build: go ## build bin/slipway
-	@$(FAST_GO) build -ldflags "-s -w -X main.version=$$(git describe --tags --always --dirty 2>/dev/null || echo dev)" -o bin/slipway ./cmd/slipway
+	@$(BUILD)
 
 QUICKSTART_KUBECONFIG := bin/quickstart.kubeconfig
-quickstart: prerequisites build ## start a management cluster and create the cluster "quickstart" with three nodes
+# The modules arrive and the standard library compiles while packages are installed. The build repeats both, and reports their errors.
+# The image comes before the management cluster, because it obtains Kubernetes and the other programs at once.
+quickstart: go ## start a management cluster and create the cluster "quickstart" with three nodes
 	@unset KUBECONFIG
+	trap 'jobs -p | xargs -r kill 2>/dev/null || true' EXIT
+	go list -deps ./cmd/slipway >/dev/null 2>&1 &
+	$(FAST_GO) build net/http text/template >/dev/null 2>&1 &
+	hack/prerequisites images
+	hack/prerequisites engine
+	wait
+	$(BUILD)
+	bin/slipway image build --kubernetes-version $(VERSION) >/dev/null
 	bin/slipway up --detach >/dev/null
 	bin/slipway create cluster quickstart --kubernetes-version $(VERSION) --worker-machine-count 2 --wait >/dev/null
 	ln -sfn "$$(bin/slipway image binaries --kubernetes-version $(VERSION))/kubectl" bin/kubectl
@@ -227,6 +238,8 @@ bench-distance: images from-images ## measure a cluster's life with delays and l
 	$(BENCH) -runs $(or $(RUNS),1)
 bench-scale: binaries ## measure N clusters, or take turns with the commit BASE and, with UPSTREAM=1, Cluster API's managers
 	$(BENCH) -runs $(or $(RUNS),3) -clusters $(or $(N),50) -json .cache/scale-$(or $(N),50).json $(if $(UPSTREAM),-upstream) $(if $(ONLY),-only-$(ONLY))
+bench-burst: binaries ## measure the time for a new worker while N clusters are created
+	$(BENCH) -clusters $(or $(N),50)
 bench-growth: binaries ## measure the cost of a cluster while a fleet grows to N
 	$(BENCH) -clusters $(or $(N),2000)
 bench-move: binaries ## measure a move of N clusters to a second management cluster

@@ -123,6 +123,8 @@ type Set struct {
 	Name   string // of the directory
 	Parts  []Part
 	Needed []string // names of the parts to obtain; nil for all
+	// aside is true for a set that shares few packages with Kubernetes, so that nothing is compiled twice beside it.
+	aside bool
 }
 
 // neededParts returns the parts to obtain.
@@ -152,12 +154,12 @@ func managementSet(r catalog.Release) Set {
 // NetworkSet returns the pod network's agent. It is a separate set because its image is also built
 // without a node image.
 func NetworkSet(source string) Set {
-	return Set{Name: "network", Parts: []Part{networkPart(source)}}
+	return Set{Name: "network", aside: true, Parts: []Part{networkPart(source)}}
 }
 
 // HostAgentSet returns the program that installs and removes everything else on hosts.
 func HostAgentSet(source string) Set {
-	return Set{Name: "host", Parts: []Part{HostAgentPart(source)}}
+	return Set{Name: "host", aside: true, Parts: []Part{HostAgentPart(source)}}
 }
 
 // RuntimeSet returns the container runtime and the network plugins, which do not depend on the
@@ -180,7 +182,7 @@ func RuntimeSet(source string) (Set, error) {
 	if err != nil {
 		return Set{}, err
 	}
-	return Set{Name: "runtime", Parts: []Part{
+	return Set{Name: "runtime", aside: true, Parts: []Part{
 		pausePart(source), imageStorePart(source), runcPart(source, runc), networkPluginsPart(source, plugins), containerdPart(source, containerd), crictl,
 	}}, nil
 }

@@ -5,6 +5,7 @@ package parts
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,18 +16,38 @@ import (
 
 // Confirm obtains parts again that a build with other sources has replaced since Ensure. It keeps the cache's lock, so that they stay.
 func (a *Acquisition) Confirm(ctx context.Context, sets ...Set) error {
-	for _, set := range sets {
-		if err := a.complete(buildenv.KeepCache(ctx), set, nil); err != nil {
-			return err
-		}
-	}
-	return nil
+	return a.completeAll(buildenv.KeepCache(ctx), sets, nil)
 }
 
 // settle accepts a part as it is in the cache now.
 func (a *Acquisition) settle(set Set, p Part) {
 	record, _ := a.Record(set, p.Name) // Missing reports an unreadable one
 	a.settled[a.path(set, p)] = fmt.Sprint(record)
+}
+
+// completeAtOnce works on two lists of sets, so that one compiles while the other downloads or links.
+func (a *Acquisition) completeAtOnce(ctx context.Context, main, aside []Set, chosen []Part) error {
+	if len(main) == 0 || len(aside) == 0 {
+		return a.completeAll(ctx, slices.Concat(main, aside), chosen)
+	}
+	second, client := *a, *a.client
+	second.client, second.settled = &client, map[string]string{}
+	second.compiles = true // the first list says why
+	err := buildenv.Alongside(ctx, a.Options, func() error { return a.completeAll(ctx, main, chosen) }, func(ctx context.Context, o buildenv.Options) error {
+		second.Options = o
+		return second.completeAll(ctx, aside, chosen)
+	})
+	maps.Copy(a.settled, second.settled)
+	return err
+}
+
+func (a *Acquisition) completeAll(ctx context.Context, sets []Set, chosen []Part) error {
+	for _, set := range sets {
+		if err := a.complete(ctx, set, chosen); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // complete obtains the parts that a set still lacks, in the variants that Ensure has chosen.

@@ -50,10 +50,16 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 			}
 		}
 	}
-	for _, set := range sets {
-		if err := a.complete(ctx, set, all); err != nil {
-			return err
+	var main, aside []Set
+	for i, set := range sets {
+		if len(missing[i]) > 0 && set.aside {
+			aside = append(aside, set)
+		} else if len(missing[i]) > 0 {
+			main = append(main, set)
 		}
+	}
+	if err := a.completeAtOnce(ctx, main, aside, all); err != nil {
+		return err
 	}
 	return a.Confirm(ctx, sets...)
 }
