@@ -24,6 +24,9 @@ import (
 // withoutClass is the flag of create cluster for the plain fleet.
 const withoutClass = "--provider=memory"
 
+// upstreamPace is the most clusters that Cluster API's managers start at a time. With 24, they overload the API server on two cores.
+const upstreamPace = 10
+
 // healthTimeout limits the wait for the health checks of Available clusters.
 const healthTimeout = 5 * time.Minute
 
@@ -46,7 +49,7 @@ func (b *benchmark) fleetManifests(ctx context.Context, flag string) (simulatedf
 	}, err
 }
 
-// growFleet applies clusters up to this number without a pause. Its Seconds end when all are Available. Its costs count until the health
+// growFleet applies clusters up to this number, for Slipway without a pause. Its Seconds end when all are Available. Its costs count until the health
 // checks have passed, so that work which a side puts off is not free. The first cluster only warms up, and does not wait for that.
 func (b *benchmark) growFleet(ctx context.Context, clusters int, flag string) (measurement, error) {
 	manifests, err := b.fleetManifests(ctx, flag)
@@ -66,10 +69,15 @@ func (b *benchmark) growFleet(ctx context.Context, clusters int, flag string) (m
 	var untilAvailable time.Duration
 	got, err := b.measure(ctx, func() error {
 		start, fleet := time.Now(), simulatedfleet.Fleet{Client: management, Name: fleetName, Clusters: clusters, Progress: func(string) {}}
+		all, checks := &clusterv1.ClusterList{}, &clusterv1.MachineHealthCheckList{}
+		if len(b.managers) > 0 {
+			fleet.Progress = func(string) { // after a failure, the last wait fails too
+				_ = awaitList(ctx, cached, all, fleetTimeout, func() bool { return countStarting(all.Items) < upstreamPace })
+			}
+		}
 		if err := fleet.Create(ctx, manifests); err != nil {
 			return err
 		}
-		all, checks := &clusterv1.ClusterList{}, &clusterv1.MachineHealthCheckList{}
 		err := awaitList(ctx, cached, all, fleetTimeout, func() bool { return allAvailable(all.Items, clusters) })
 		if untilAvailable = time.Since(start); err != nil || clusters == 1 {
 			return err
@@ -101,6 +109,15 @@ func allAvailable(clusters []clusterv1.Cluster, wanted int) bool {
 		return !meta.IsStatusConditionTrue(cluster.Status.Conditions, clusterv1.AvailableCondition) ||
 			workers == nil || ptr.Deref(workers.DesiredReplicas, 0) < machinesPerCluster-1
 	})
+}
+
+func countStarting(clusters []clusterv1.Cluster) (count int) {
+	for i := range clusters {
+		if !allAvailable(clusters[i:i+1], 1) {
+			count++
+		}
+	}
+	return count
 }
 
 // allHealthy is also true for a class without health checks.

@@ -10,6 +10,7 @@
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
 //	compare     the creation of many clusters in memory, their cost when settled and a restart, beside another build of Slipway
 //	            and, with -upstream, Cluster API's managers
+//	burst       the time for a new worker in one cluster in memory while many others are created
 //	growth      the cost of a cluster in memory while the fleet grows tenfold
 //	move        a move of many clusters in memory to a second management cluster
 //
@@ -83,6 +84,7 @@ type mode func(b *benchmark, ctx context.Context) (string, error)
 
 var modes = map[string]mode{
 	"quickstart": (*benchmark).measureQuickstart,
+	"burst":      (*benchmark).measureBurst,
 	"compare":    (*benchmark).measureComparison,
 	"distance":   (*benchmark).measureDistances,
 	"growth":     (*benchmark).measureGrowth,
@@ -95,15 +97,15 @@ var modes = map[string]mode{
 func main() {
 	b := benchmark{program: "bin/slipway"}
 	var modeName string
-	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, growth, compare or move")
+	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, burst, growth, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", catalog.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", catalog.PinnedVersions()[1], "Kubernetes version before the upgrade")
-	flag.BoolVar(&b.onlyInPlace, "only-in-place", false, "compare only replacement and updates in place in mode upgrade")
+	flag.BoolVar(&b.onlyInPlace, "only-in-place", false, "in mode upgrade, compare updates in place only with replacement, or with those of -base")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
-	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, growth, compare and move, at least 2")
+	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, burst, growth, compare and move, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
-	flag.StringVar(&b.base, "base", "", "the other slipway of the modes compare, quickstart and hosts")
+	flag.StringVar(&b.base, "base", "", "the other slipway of the modes compare, quickstart and hosts, and of -only-in-place")
 	flag.StringVar(&b.program, "program", b.program, "the slipway to measure")
 	flag.BoolVar(&b.upstream, "upstream", false, "add Cluster API's managers to mode compare")
 	flag.BoolVar(&b.onlyCreation, "only-creation", false, "leave the settled fleet and the restart out of mode compare")
@@ -114,12 +116,12 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second signal ends the process during the cleanup
 	selected, known := modes[modeName]
 	if !known {
-		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, distance, scale, growth, compare or move\n", modeName)
+		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, distance, scale, burst, growth, compare or move\n", modeName)
 		os.Exit(2)
 	}
-	b.inMemory = slices.Contains([]string{"scale", "growth", "compare", "move"}, modeName)
-	if (modeName == "compare") != (b.base != "") && modeName != "quickstart" && modeName != "hosts" {
-		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and only quickstart and hosts take it too")
+	b.inMemory = slices.Contains([]string{"scale", "burst", "growth", "compare", "move"}, modeName)
+	if (modeName == "compare") != (b.base != "") && modeName != "quickstart" && modeName != "hosts" && !b.onlyInPlace {
+		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and only quickstart, hosts and upgrade with -only-in-place take it too")
 		os.Exit(2)
 	}
 	if b.onlyCreation && modeName != "compare" && os.Getenv(processesVariable) == "" {

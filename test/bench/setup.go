@@ -100,12 +100,20 @@ func nodeScript(in bootstrap.Input) (string, error) {
 	return script.String(), err
 }
 
+const dnsProbe = `---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: coredns, namespace: kube-system}
+spec: {template: {spec: {containers: [{name: coredns, readinessProbe: {periodSeconds: %d, failureThreshold: %d}}]}}}
+`
+
 // addonFiles has the objects that need a running add-on in last.yaml.
 func addonFiles(cluster *clusterv1.Cluster) map[string]string {
 	files, all := map[string]string{"network.yaml": network.Manifest()}, ""
 	if addons.Selected(cluster, addons.Policies) {
-		files["network.yaml"] = network.WithPolicies()
+		files["network.yaml"] = network.WithStartupProbe(network.WithPolicies())
 	}
+	files["network.yaml"] += fmt.Sprintf(dnsProbe, addons.DNSProbePeriod, addons.DNSProbeFailures)
 	for _, name := range addons.Optional {
 		if addons.Selected(cluster, name) {
 			all += manifests.Manifest(name) + "\n---\n"
@@ -113,6 +121,8 @@ func addonFiles(cluster *clusterv1.Cluster) map[string]string {
 	}
 	files["last.yaml"], files["addons.yaml"] = cutKind(all, "APIService")
 	if addons.Selected(cluster, addons.LoadBalancer) {
+		pods, others := cutKind(files["addons.yaml"], "DaemonSet")
+		files["addons.yaml"] = others + manifests.SpeakersKey(rand.Text()) + "---\n" + pods
 		files["last.yaml"] += manifests.Pool([]string{"192.0.2.0/28"}, nil) // no Service asks for one
 	}
 	return files

@@ -14,7 +14,7 @@ bootstrap() {
 	[ "$2" != Init ] || hash=$(grep -m 1 -o 'sha256:[0-9a-f]*' "$work/$1")
 }
 
-apply() { kubectl apply --server-side --validate=false -f - <"$setup/$1.yaml" >/dev/null; }
+apply() { kubectl apply --server-side --force-conflicts --validate=false -f - <"$setup/$1.yaml" >/dev/null; }
 
 # complete_cluster WORKER... joins the workers at once. As with Slipway, the add-ons follow when the nodes are Ready.
 complete_cluster() {

@@ -86,6 +86,9 @@ func (r stageResults) log(subject, stage string) {
 
 // measureUpgrade scales, upgrades and repairs clusters with Slipway, and scales and upgrades others without it, alternating.
 func (b *benchmark) measureUpgrade(ctx context.Context) (string, error) {
+	if b.base != "" {
+		return b.upgradesInTurns(ctx)
+	}
 	if b.onlyInPlace {
 		return b.measureInPlace(ctx)
 	}
