@@ -25,6 +25,9 @@ var manifest string
 // clusters; the agent detects the differences between nodes.
 func Manifest() string { return WithStartupProbe(manifest) }
 
+// WithoutStartupProbe returns the Manifest of the ConfigMaps that were created without that probe.
+func WithoutStartupProbe() string { return manifest }
+
 // WithStartupProbe makes the agent ready up to five seconds sooner. Only the creator of the DaemonSet states the probe, so that an update of
 // Slipway restarts no agent. It waits for ten minutes, because the liveness probe begins after it.
 func WithStartupProbe(text string) string {

@@ -41,12 +41,17 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 // firstManifest is that of earlier versions, byte for byte.
 var firstManifest = strings.NewReplacer(network.PoliciesImage, network.Image(), "the mounts below", "the two mounts below").Replace(network.WithoutPolicies())
 
-// manifestFor adds no mounts to an existing ConfigMap: a set with the strategy Reconcile would widen the rights of running agents.
+// manifestFor adds neither mounts nor a probe to an existing ConfigMap: a set with the strategy Reconcile would widen the rights of running
+// agents, or restart them.
 func manifestFor(existing string) string {
-	if strings.Contains(existing, "name: sysctl-net\n") {
+	switch {
+	case !strings.Contains(existing, "name: sysctl-net\n"):
+		return firstManifest
+	case !strings.Contains(existing, "startupProbe:"):
+		return network.WithoutStartupProbe()
+	default:
 		return network.Manifest()
 	}
-	return firstManifest
 }
 
 // findOwner returns the active Cluster that owns the ConfigMap, preferably the reconciled one.

@@ -16,6 +16,9 @@ func TestExistingManifestGetsNoMounts(t *testing.T) {
 	if fmt.Sprintf("%x", sha256.Sum256([]byte(first))) != released || manifestFor(first) != first {
 		t.Errorf("the manifest of earlier versions has changed:\n%s", first)
 	}
+	if second := network.WithoutStartupProbe(); manifestFor(second) != second || second == network.Manifest() {
+		t.Error("an existing ConfigMap gets a probe")
+	}
 	if manifestFor(network.Manifest()) != network.Manifest() {
 		t.Error("a new ConfigMap loses its mounts")
 	}
