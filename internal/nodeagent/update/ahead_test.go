@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
-const program = "/usr/bin/kubelet"
+const program, enoughMemory = "/usr/bin/kubelet", "MemAvailable: 2000000 kB"
 
 func TestProgramsThatCameAhead(t *testing.T) {
 	for name, test := range map[string]struct{ has, wants, program string }{
@@ -81,6 +81,7 @@ func TestTrialAheadCountsWhileItsInputsStay(t *testing.T) {
 			n := newTestNode(t)
 			n.do("begin", protocol.Ahead, "0")
 			n.write(sourceFile, "a")
+			n.write("/proc/meminfo", enoughMemory)
 			ahead := &update{Node: n.open(), Work: protocol.Work{Kubeadm: test.ahead + " /opt/policy", Programs: true, Staged: true}}
 			if ahead.tryAhead(); test.changed != "" {
 				n.write(test.changed, "another text")
@@ -94,10 +95,12 @@ func TestTrialAheadCountsWhileItsInputsStay(t *testing.T) {
 	}
 }
 
-func TestFailedTrialAheadIsRepeated(t *testing.T) {
-	for _, mode := range []string{"refused", "untried"} {
+func TestFailedOrOmittedTrialAheadIsRepeated(t *testing.T) {
+	for mode, memory := range map[string]string{"refused": enoughMemory, "untried": enoughMemory, "good": "MemAvailable: 1000000 kB"} {
 		t.Run(mode, func(t *testing.T) {
-			ahead := &update{Node: newTestNode(t).open(), Work: protocol.Work{Kubeadm: mode}}
+			n := newTestNode(t)
+			n.write("/proc/meminfo", memory)
+			ahead := &update{Node: n.open(), Work: protocol.Work{Kubeadm: mode}}
 			if ahead.tryAhead(); !ahead.OK() || ahead.wasTriedAhead() {
 				t.Errorf("it counts as passed, or fails the transfer: %v", ahead.Err)
 			}
@@ -126,5 +129,16 @@ func TestOnlyHarmlessImagesPrecedeTheDrain(t *testing.T) {
 	}
 	if u.removeUnusedImages(); !strings.HasSuffix(n.history(), "images remove k8s.io/kube-apiserver:v2") {
 		t.Errorf("an unused attempt ends with: %s", n.calls[len(n.calls)-1])
+	}
+}
+
+func TestInterruptedCleanUpKeepsTheNewImages(t *testing.T) {
+	n := newTestNode(t)
+	n.prepare("good")
+	n.write(addedImages, "k8s.io/etcd:v2")
+	n.do("start", "good", "false")
+	n.open().Remove(dirty, idFile, stateFile)
+	if n.do("cleanup", "good"); strings.Contains(n.history(), "etcd:v2") {
+		t.Error("the image of the running etcd is removed")
 	}
 }

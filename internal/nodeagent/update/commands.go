@@ -134,10 +134,8 @@ func (u *update) cleanUp(id string) {
 		u.Failf("the update still runs; " + seeJournal)
 	}
 	u.removeUnit()
+	u.removeUnusedImages()
 	success := u.Get(stateFile) == succeeded
-	if !success {
-		u.removeUnusedImages()
-	}
 	if success || !u.Has(dirty) {
 		u.removeOld()
 	}

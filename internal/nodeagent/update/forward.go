@@ -29,6 +29,7 @@ func (u *update) installPrograms() {
 	u.refuseCopies() // the drain may have taken long
 	u.checkSpace()
 	u.restore(u.leftovers()...)
+	u.Remove(addedImages) // from now on they may run
 	u.Store(dirty, "")
 	if u.Programs {
 		u.importImages()

@@ -117,7 +117,7 @@ var controlPlaneImage = regexp.MustCompile(`/(etcd|kube-apiserver|kube-controlle
 // removeUnusedImages undoes importHarmless for an attempt that has not changed the node, because the kubelet collects no pinned image.
 // Those of add-ons stay: kube-proxy and CoreDNS follow the control plane, and may use them already.
 func (u *update) removeUnusedImages() {
-	if added := u.Lines(addedImages); len(added) > 0 && !u.Has(dirty) {
+	if added := u.Lines(addedImages); len(added) > 0 {
 		u.Aside().Ctr(append([]string{"images", "remove"}, added...)...)
 	}
 }

@@ -21,6 +21,9 @@ import (
 // triedAhead has the hash of the inputs of a trial that has passed completely before the machine's turn.
 const triedAhead = attempt + "/tried"
 
+// memoryAhead is twice what a trial takes, in MiB. While another control plane restarts, etcd's quorum depends on this one.
+const memoryAhead = 1536
+
 // maxInputs bounds the search for changes. A node with more files has its trial at its turn.
 const maxInputs = 50_000
 
@@ -32,6 +35,9 @@ var (
 
 // tryAhead keeps only a success. The trial at the machine's turn reports a failure, with the settings that then apply.
 func (u *update) tryAhead() {
+	if u.availableMiB() < memoryAhead {
+		return
+	}
 	guess := &update{Node: u.Aside(), Work: u.Work}
 	guess.storeWork()
 	inputs := guess.hashInputs()
@@ -42,6 +48,12 @@ func (u *update) tryAhead() {
 		u.Store(triedAhead, inputs)
 	}
 	u.Remove(untried)
+}
+
+func (u *update) availableMiB() (kibibytes int64) {
+	_, line, _ := strings.Cut(u.Get("/proc/meminfo"), "MemAvailable:")
+	_, _ = fmt.Sscan(line, &kibibytes) // an unknown amount counts as none
+	return kibibytes >> 10
 }
 
 // wasTriedAhead reports whether a trial has passed with the present work, programs and files.
