@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
 )
 
@@ -31,13 +32,18 @@ func (a *Acquisition) completeAtOnce(ctx context.Context, main, aside []Set, cho
 		return a.completeAll(ctx, slices.Concat(main, aside), chosen)
 	}
 	second, client := *a, *a.client
-	second.client, second.settled = &client, map[string]string{}
-	second.compiles = true // the first list says why
+	second.client, second.settled = &client, maps.Clone(a.settled)
+	// If releases are not available, the first list says so when it compiles Kubernetes.
+	second.compiles = a.compiles || slices.ContainsFunc(chosen, func(p Part) bool { return p.module == catalog.KubernetesModule })
 	err := buildenv.Alongside(ctx, a.Options, func() error { return a.completeAll(ctx, main, chosen) }, func(ctx context.Context, o buildenv.Options) error {
 		second.Options = o
 		return second.completeAll(ctx, aside, chosen)
 	})
-	maps.Copy(a.settled, second.settled)
+	for _, set := range aside {
+		for _, p := range set.Parts {
+			a.settled[a.path(set, p)] = second.settled[a.path(set, p)]
+		}
+	}
 	return err
 }
 
