@@ -30,8 +30,7 @@ func TestNextInLine(t *testing.T) {
 		t.Error("programs must stay exactly while the Machine is outdated")
 	}
 	for record, want := range map[string]string{
-		`"step":"Preparing","version":"v2"`:                  "e",
-		`"step":"Draining","version":"v2"`:                   "e f",
+		`"step":"Preparing","version":"v2"`:                  "e f",
 		`"step":"Updating","version":"v3"`:                   "a e",
 		`"step":"Starting","version":"v2"`:                   "",
 		`"step":"Updating","version":"v1"`:                   "",

@@ -84,9 +84,7 @@ func (l line) next() (names []string) {
 			continue
 		}
 		version, staging := inplace.RecordOf(leader).Version, inplace.StagingOf(machine)
-		// The first preparation delays the whole rollout, so it gets the network and the processors for itself.
-		yields := inplace.RecordOf(leader).Step == inplace.Preparing && !hasStaging(machine) && !inplace.StagingOf(leader).Ended
-		if yields || machine.Spec.Version == version || staging.Ended && staging.Version == version {
+		if machine.Spec.Version == version || staging.Ended && staging.Version == version {
 			continue
 		}
 		if names = append(names, machine.Name); len(names) == maxStagings {
