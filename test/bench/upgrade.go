@@ -231,6 +231,12 @@ func (b *benchmark) measureInPlace(ctx context.Context) (string, error) {
 func (b *benchmark) measureAlone(ctx context.Context, results stageResults, stage string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if stage == stageInPlace {
+		// The upgrade would build a missing bundle within the measured time.
+		if _, err := b.slipway(ctx, "image", "build", "--hosts", "--kubernetes-version", b.version); err != nil {
+			return err
+		}
+	}
 	c := clusterUnderTest{benchmark: b, stageResults: results, workloadKubeconfig: filepath.Join(b.home, "workload.kubeconfig")}
 	if err := c.create(ctx, controlPlanes); err != nil {
 		return err
