@@ -19,13 +19,15 @@ apply() { kubectl apply --server-side --force-conflicts --validate=false -f - <"
 # complete_cluster WORKER... joins the workers at once. As with Slipway, the add-ons follow when the nodes are Ready.
 complete_cluster() {
 	local node pid namespace requests joins=() deadline=$((SECONDS + 600))
+	{ apply network && report network; } &
+	joins+=($!)
+	# A join that finds no signature of its token sleeps for five seconds. Slipway signs the token itself.
+	kubectl wait --namespace=kube-public configmap/cluster-info '--for=jsonpath={.data.jws-kubeconfig-abcdef}' --timeout=300s >/dev/null
 	for node; do
 		bootstrap "$node" JoinWorker &
 		joins+=($!)
 	done
-	apply network
-	report network
-	for pid in ${joins[@]+"${joins[@]}"}; do wait "$pid"; done
+	for pid in "${joins[@]}"; do wait "$pid"; done
 	report joined
 	kubectl wait --for=condition=Ready node --all --timeout=300s >/dev/null
 	report ready
