@@ -239,7 +239,7 @@ bench-distance: images from-images ## measure a cluster's life with delays and l
 bench-scale: binaries ## measure N clusters, or take turns with the commit BASE and, with UPSTREAM=1, Cluster API's managers
 	$(BENCH) -runs $(or $(RUNS),3) -clusters $(or $(N),50) -json .cache/scale-$(or $(N),50).json $(if $(UPSTREAM),-upstream) $(if $(ONLY),-only-$(ONLY))
 bench-burst: binaries ## measure the time for a new worker while N clusters are created
-	$(BENCH) -clusters $(or $(N),50)
+	$(BENCH) -runs 1 -clusters $(or $(N),50)
 bench-growth: binaries ## measure the cost of a cluster while a fleet grows to N
 	$(BENCH) -clusters $(or $(N),2000)
 bench-move: binaries ## measure a move of N clusters to a second management cluster

@@ -63,12 +63,11 @@ func (b *benchmark) measureBurst(ctx context.Context) (string, error) {
 }
 
 func (b *benchmark) burstTable(quiet, busy []float64) string {
-	slices.Sort(quiet)
-	slices.Sort(busy)
 	var text tableWriter
-	ratio := quantile(busy, 0.5) / quantile(quiet, 0.5)
+	alone, during := quantile(slices.Sorted(slices.Values(quiet)), 0.5), quantile(slices.Sorted(slices.Values(busy)), 0.5)
+	ratio := during / alone
 	text.line("%s", b.introduction(fmt.Sprint("bench-burst N=", b.clusters), b.version))
-	text.line("A new worker runs after %.2f s (of %.2f), and during the burst after %.2f s (of %.2f).", quantile(quiet, 0.5), quiet, quantile(busy, 0.5), busy)
+	text.line("A new worker runs after %.2f s (of %.2f), and during the burst after %.2f s (of %.2f).", alone, quiet, during, busy)
 	text.line("That is %.1f times as long (aim: %s).", ratio, markMissed(fmt.Sprint("at most ", burstAim), len(busy) > 0 && ratio <= burstAim))
 	return text.String()
 }
