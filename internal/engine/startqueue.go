@@ -14,7 +14,7 @@ import (
 const (
 	// startsPerProcessor is the limit for a slow API server. While writes take less than fastWrite, the limit is fastFactor times as high.
 	startsPerProcessor = 4
-	fastFactor         = 8
+	fastFactor         = 3
 	fastWrite          = 80 * time.Millisecond
 	// yieldFactor divides the limit while a running cluster changes. One place always stays, so that endless changes stop no start.
 	yieldFactor   = 8
