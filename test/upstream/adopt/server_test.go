@@ -57,6 +57,7 @@ func startServer(t *testing.T) *server {
 	})
 	s.must(err)
 	t.Cleanup(func() { s.must(cluster.Stop(context.Background())) })
+	s.serveServices(cluster.ServiceSocket())
 	s.must(cluster.MarkReady()) // it records that no controllers run
 	s.kubeconfig, s.config = cluster.KubeconfigPath(), rest.CopyConfig(cluster.AdminConfig())
 	s.config.QPS, s.config.WarningHandler = -1, rest.NoWarnings{}
