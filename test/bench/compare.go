@@ -25,7 +25,7 @@ type comparedFigure struct {
 	value         func(fleetRun) float64
 }
 
-// upstreamAim is the least ratio of the clusters a minute to those of Cluster API's managers.
+// upstreamAim is the least ratio of Slipway's rate of clusters to the rate of Cluster API's managers.
 const upstreamAim = 8
 
 // comparedFigures leave out the first cluster, as the creation does.

@@ -100,7 +100,7 @@ func main() {
 	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, burst, growth, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", catalog.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", catalog.PinnedVersions()[1], "Kubernetes version before the upgrade")
-	flag.BoolVar(&b.onlyInPlace, "only-in-place", false, "in mode upgrade, compare updates in place only with replacement, or with those of -base")
+	flag.BoolVar(&b.onlyInPlace, "only-in-place", false, "in mode upgrade, compare updates in place only with replacement, or with -base")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
 	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, burst, growth, compare and move, at least 2")

@@ -22,7 +22,9 @@ import (
 )
 
 // observeSecrets returns the present pairs, and adds the updates that the step needs to the snapshot.
-func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress, controlPlane *controlplanev1.KubeadmControlPlane) (map[credentials.Purpose]credentials.Pair, error) {
+func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress,
+	controlPlane *controlplanev1.KubeadmControlPlane,
+) (map[credentials.Purpose]credentials.Pair, error) {
 	pairs := map[credentials.Purpose]credentials.Pair{}
 	for _, purpose := range credentials.Purposes() {
 		secret, err := rotation.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, purpose))

@@ -35,7 +35,7 @@ type Snapshot struct {
 	Nodes []corev1.Node
 	// Hosts serve the Cluster. They are read only for a load balancer on the nodes' addresses.
 	Hosts []hostsv1.Host
-	// Addons has the add-ons that are due, and Queued those that may get their groundwork before the Nodes are Ready.
+	// Addons has the add-ons that are due, and Queued the add-ons that may get their groundwork before the Nodes are Ready.
 	Addons, Queued map[string]Found
 	LastFailure    *plan.Failure
 }

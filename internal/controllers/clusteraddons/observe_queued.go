@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 )
 
-// findQueued reads the add-ons that wait for Nodes and have no objects yet. Their groundwork only saves time, so it leaves out those that it
+// findQueued reads the add-ons that wait for Nodes and have no objects yet. Their groundwork only saves time, so it leaves out an add-on that it
 // cannot read.
 func (v survey) findQueued(ctx context.Context, reader engine.Reader, s Snapshot) (map[string]Found, error) {
 	accounts := v.labelled[corev1.SchemeGroupVersion.WithKind("ServiceAccount")].objects

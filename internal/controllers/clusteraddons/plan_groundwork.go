@@ -15,7 +15,7 @@ import (
 // startOrder puts the add-ons first whose Pods take longest.
 var startOrder = []string{addons.Policies, addons.Encryption, addons.Metrics, addons.LoadBalancer, addons.Storage}
 
-// groundworkKinds need no Node, and have no effect until Pods run.
+// groundworkKinds need no Node. Only Pods use them.
 var groundworkKinds = []string{
 	"Namespace", addons.CRDKind.Kind, "ServiceAccount", "ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ConfigMap", "Secret", "Service",
 }
@@ -52,7 +52,7 @@ func (a addon) installOptional(objects []*unstructured.Unstructured) step {
 	return next
 }
 
-// layGroundwork writes what needs no Node, for an add-on that would be installed if the Nodes were Ready.
+// layGroundwork writes the objects that need no Node, for an add-on that would be installed if the Nodes were Ready.
 func (a addon) layGroundwork(s Snapshot) []plan.Action {
 	found, isKnown := s.Queued[a.name]
 	if !isKnown || found.Rival != "" || found.ImagesUnknown || found.MissingImage != "" {

@@ -8,10 +8,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// newFor tells a new cluster from one whose Nodes are all down, where a change would start a rollout.
+// newFor distinguishes a new cluster from one whose Nodes are all down, where a change would start a rollout.
 const newFor = 10 * time.Minute
 
 var deploymentKind = appsv1.SchemeGroupVersion.WithKind("Deployment")
@@ -19,7 +20,7 @@ var deploymentKind = appsv1.SchemeGroupVersion.WithKind("Deployment")
 // hasSlowProbe reports whether CoreDNS is as kubeadm has just created it.
 func hasSlowProbe(s Snapshot) bool {
 	deployment := s.Deployment
-	if deployment == nil || deployment.Generation != 1 || s.Now.Sub(deployment.CreationTimestamp.Time) > newFor {
+	if deployment == nil || deployment.Generation != 1 || s.Now.Sub(lifecycle.Created(deployment).Time) > newFor {
 		return false
 	}
 	containers := deployment.Spec.Template.Spec.Containers
