@@ -30,7 +30,7 @@ var engineMutants = []Mutant{
 		Seed:        777,
 		Description: "a failed action is not retried until the next event",
 		File:        "internal/engine/apply.go",
-		Old:         "return r.recordFailure(key, state, decided, action, err), nil",
+		Old:         "return r.recordFailure(key, state, decided, decided.actions[applied], err), nil",
 		New:         "return reconcile.Result{}, nil",
 	},
 	{

@@ -56,9 +56,11 @@ func TestBuiltinClassesHaveTheDefaultsOfTheCommand(t *testing.T) {
 		builtin.Memory: {}} {
 		spec, cluster, objects := ofBuiltin(t, name, request, ClassChoices{})
 		got, want := &controlplanev1.KubeadmControlPlane{}, controlPlaneManifest(spec)
-		if name == builtin.Memory { // version 1 of this class has its own keys, and never changes
-			want.Spec.KubeadmConfigSpec.ClusterConfiguration = bootstrapv1.ClusterConfiguration{EncryptionAlgorithm: bootstrapv1.EncryptionAlgorithmECDSAP256}
+		if name == builtin.Memory { // version 1 of this class never changes
+			want.Spec.KubeadmConfigSpec.ClusterConfiguration = bootstrapv1.ClusterConfiguration{}
 		}
+		// The command keeps RSA, because its manifests may be applied to an existing cluster; see ADR 114.
+		want.Spec.KubeadmConfigSpec.ClusterConfiguration.EncryptionAlgorithm = bootstrapv1.EncryptionAlgorithmECDSAP256
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(objects.ControlPlane.Object, got); err != nil ||
 			!reflect.DeepEqual(got.Spec.KubeadmConfigSpec, want.Spec.KubeadmConfigSpec) || hardening.Requested(got) != hardening.Requested(want) {
 			t.Errorf("%s: %v: %v", name, objects.ControlPlane, err)
