@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -72,9 +73,19 @@ func Summary(list []diagnosis.Finding, now time.Time) string {
 	if len(list) == 0 {
 		return ""
 	}
-	text := terminal.Truncate(diagnosis.CauseText(list[0].Problem), 200)
+	text := shorten(diagnosis.CauseText(list[0].Problem))
 	if len(list) > 1 {
 		text += " (and " + phrase.Plural(len(list)-1, "other finding") + ")"
 	}
 	return text
+}
+
+// shorten keeps the beginning of the cause, which a blocked operation states after its own details.
+func shorten(text string) string {
+	const blocked, longest = " is blocked: ", 200
+	if operation, cause, found := strings.Cut(text, blocked); found && len(text) > longest {
+		operation, _, _ = strings.Cut(operation, " (")
+		text = operation + blocked + cause
+	}
+	return terminal.Truncate(text, longest)
 }
