@@ -99,7 +99,7 @@ check: checks ## run linters, and check generated files, modules and the rules o
 	@hack/lint/check.sh
 gen: go ## generate CRDs, RBAC rules, the embedded sources, and the references and versions in the manual
 	@api/gen/run.sh
-	go test ./cmd/slipway ./internal/nodeimage/sources ./internal/page -update
+	go test ./cmd/slipway ./internal/nodeimage/sources ./internal/webui -update
 	hack/update-versions
 	go run ./hack/checks table
 	go run ./hack/reference
@@ -123,7 +123,7 @@ test-race: checks build ## add the race detector too
 test-monitoring: checks build ## test the alert rules and queries with Prometheus
 	$(TEST) servers,prometheus ./test/monitoring
 guard: ## compare the requests and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
-	@go test -count=1 -v -run '^TestGuard$$' ./internal/simulate $(if $(UPDATE),-update)
+	@go test -count=1 -v -run '^TestGuard$$' ./internal/forecast $(if $(UPDATE),-update)
 fuzz:
 	@cd $(DIR) && GOWORK=$$([ "$$(GOWORK=off go env GOMOD)" = $(CURDIR)/go.mod ] || echo off) $(FAST_GO) test -run '^$$' -fuzz '^$(RUN)$$' -fuzztime $(or $(TIME),1m)
 
@@ -210,7 +210,7 @@ WEB := web/node_modules/.package-lock.json
 IN_BROWSER = hack/prerequisites browser; $(WITH_PROGRAMS); cd web; node --import tsx
 $(WEB): web/package-lock.json
 	@hack/prerequisites node && cd web && npm ci
-page: $(WEB) ## build the page of slipway ui from web/ into internal/page/assets
+page: $(WEB) ## build the page of slipway ui from web/ into internal/webui/assets
 	@cd web && npx vite build
 check-page: $(WEB) ## lint and type-check web/, and compare its build with the committed one
 	@hack/lint/check.sh page

@@ -37,17 +37,17 @@ full:
 - {name: test-controllers, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{controllers,model,inmemory,system}/...'", slot: true}
 - {name: page, run: make test-page, slot: true}
 - {name: story-hosts, run: make e2e STORY=TestHosts, slot: true}
-- {name: test-commands, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{cli,page,operations,charts}/...'", slot: true}
+- {name: test-commands, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{cli,webui,operations,charts}/...'", slot: true}
 - {name: story-survival, run: make e2e STORY=TestSurvival, slot: true}
 - {name: test-engine, prepare: *tools, run: "make test WITH=all PACKAGES='./internal/{engine,management}/...'", slot: true}
 - {name: cluster-api, run: make compare-classes SEEDS=20; make e2e-upstream RUN=TestMachineDeploymentScale MEMORY=1, slot: true}
 - {name: story-manifests, run: make e2e STORY=TestManifests, slot: true}
 - name: test-nodes
   prepare: *tools
-  run: make test WITH=all PACKAGES='./internal/{providers,nodeagent,nodeimage{,/network,/runtime},etcddata,volumedata}/...'
+  run: make test WITH=all PACKAGES='./internal/{providers,nodeagent,nodeimage{,/runtime},podnetwork,data}/...'
   slot: true
 - {name: story-provider, run: make e2e STORY=TestProvider, slot: true}
-- {name: test-forecasts, prepare: *tools, run: make test WITH=all PACKAGES=./internal/simulate/..., slot: true}
+- {name: test-forecasts, prepare: *tools, run: make test WITH=all PACKAGES=./internal/forecast/..., slot: true}
 - {name: test-whole, prepare: *tools, run: "make test WITH=all PACKAGES='./test{,/upstream{,/helm,/v1beta1}}/...'", markdown: true}
 - {name: story-production, run: make e2e STORY=TestProduction}
 - {name: quickstart, run: *quickstart}
@@ -116,8 +116,8 @@ shards:
   e2e: [TestCloudInit, TestDevKinds, TestKindNodeImage, TestClusterctl, TestClusterctlMove, TestOtherManagementCluster]
   steps:
   - name: images and registries
-    run: hack/prerequisites tests && SLIPWAY_TEST_NODE=1 make test PACKAGES=./internal/operations/clusters/delivering
-    tests: [internal/operations/clusters/delivering TestContainerd]
+    run: hack/prerequisites tests && SLIPWAY_TEST_NODE=1 make test PACKAGES=./internal/operations/addons/delivering
+    tests: [internal/operations/addons/delivering TestContainerd]
 - name: hosts
   prepare: make images from-images
   e2e: [TestHostsLife, TestHostsInPlace]

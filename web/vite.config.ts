@@ -4,7 +4,7 @@ import { defineConfig } from "vite";
 
 export default defineConfig({
   build: {
-    outDir: "../internal/page/assets",
+    outDir: "../internal/webui/assets",
     emptyOutDir: true,
     modulePreload: false,
     // hack/dist reads this file.

@@ -19,7 +19,7 @@ runs:
     - uses: actions/cache@v4
       with:
         path: ~/.cache/slipway
-        key: slipway-${{ inputs.shard || github.job }}-${{ hashFiles('internal/nodeimage/**', 'internal/nodeagent/**') }}
+        key: slipway-${{ inputs.shard || github.job }}-${{ hashFiles('internal/nodeimage/**', 'internal/nodeagent/**', 'internal/podnetwork/**') }}
         restore-keys: slipway-${{ inputs.shard || github.job }}- # a change of the agent keeps Kubernetes
     - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash

@@ -13,10 +13,10 @@ import (
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
+	volumedata "github.com/slipway-project/slipway/internal/data/volumes"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
-	"github.com/slipway-project/slipway/internal/volumedata"
 )
 
 // closer lets the controllers outlive the signal until they have released the Pods that they have stopped.

@@ -55,12 +55,13 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinehealthcheck"
 	"github.com/slipway-project/slipway/internal/controllers/machinepool"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
+	"github.com/slipway-project/slipway/internal/data/etcd/saver"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/governor"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/engine/workload"
-	"github.com/slipway-project/slipway/internal/etcddata/saver"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
@@ -81,7 +82,6 @@ import (
 	memory "github.com/slipway-project/slipway/internal/providers/memory/operations"
 	"github.com/slipway-project/slipway/internal/providers/nodeupdate"
 	"github.com/slipway-project/slipway/internal/providers/pools"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // newScheme registers all kinds that Slipway reads or writes by their Go types.
@@ -104,7 +104,7 @@ func newScheme() (*runtime.Scheme, error) {
 type registeredController struct {
 	declaration engine.Declaration
 	add         func(*engine.Engine) error
-	newStepper  simulate.Controller
+	newStepper  forecast.Controller
 }
 
 func register[Snapshot, Status any](c engine.Controller[Snapshot, Status]) registeredController {

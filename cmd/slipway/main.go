@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
 	"github.com/slipway-project/slipway/internal/engine/workload"
-	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/forecast"
 )
 
 // version is set by builds in a checkout. Programs of go install know the version of their module.
@@ -57,6 +57,6 @@ func main() {
 	os.Exit(cli.Main(ctx, cli.Wiring{
 		RunControllers: runControllers, InstalledObjects: objectsFor, SharingObjects: sharingObjects, Version: programVersion(),
 		SimulatedControllers: simulatedControllers, ConnectWorkloads: connectWorkloads, WorkloadConfig: workload.RESTConfig,
-		Charts: simulate.ChartTools{Controller: register(helmchartproxy.Controller(nil)).newStepper, Helm: runner.New()},
+		Charts: forecast.ChartTools{Controller: register(helmchartproxy.Controller(nil)).newStepper, Helm: runner.New()},
 	}))
 }

@@ -15,19 +15,19 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/maintenancepolicy"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/providers/pools"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // simulatedControllers returns the controllers that need no real infrastructure. Each simulation gets its own, because some remember earlier reads.
-func simulatedControllers() []simulate.Controller {
+func simulatedControllers() []forecast.Controller {
 	fresh := func() []registeredController {
 		return append(slices.Concat(coreControllers(), settingsControllers(true)),
 			register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController()),
 			register(maintenancepolicy.Controller(nil)),
-			register(machineupdate.Controller(simulate.Nodes{})))
+			register(machineupdate.Controller(forecast.Nodes{})))
 	}
-	var all []simulate.Controller
+	var all []forecast.Controller
 	for i := range fresh() {
 		all = append(all, func(options engine.StepperOptions) *engine.Stepper { return fresh()[i].newStepper(options) })
 	}

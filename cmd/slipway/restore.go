@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
-	"github.com/slipway-project/slipway/internal/etcddata/restorer"
+	"github.com/slipway-project/slipway/internal/data/etcd/restorer"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockermachine"

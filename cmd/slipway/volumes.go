@@ -12,11 +12,11 @@ import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/volumepolicy"
 	"github.com/slipway-project/slipway/internal/controllers/volumetask"
+	volumedata "github.com/slipway-project/slipway/internal/data/volumes"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/nodeupdate"
-	"github.com/slipway-project/slipway/internal/volumedata"
 )
 
 // partVolumes is switched off by disableMissingVolumes only.

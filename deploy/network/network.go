@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package network contains the manifest of the default pod network. A ClusterResourceSet applies it to
-// workload clusters. The manifest runs the program in module internal/nodeimage/network, whose image is part of
+// workload clusters. The manifest runs the program in module internal/podnetwork, whose image is part of
 // node images.
 package network
 
@@ -18,6 +18,8 @@ const ConfigMapName = "default-network"
 // ConfigMapKey is the key of the manifest in the ConfigMap's data.
 const ConfigMapKey = "network.yaml"
 
+// Even a new comment in this file makes an update rewrite the ConfigMap of each namespace, so it changes only with the objects.
+//
 //go:embed network.yaml
 var manifest string
 

@@ -17,7 +17,7 @@ import (
 // TestImage verifies that encryption uses the agent of this tree, by version or series, and that
 // nodes never pull the image.
 func TestImage(t *testing.T) {
-	version, err := os.ReadFile("../../internal/nodeimage/network/version.txt")
+	version, err := os.ReadFile("../../internal/podnetwork/version.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -132,7 +132,7 @@ func licenseTexts(folder string) ([]string, error) {
 // pageLibraries returns the npm packages in the page with their versions, and their licenses.
 func pageLibraries() (versions map[string]string, licenses []byte, err error) {
 	var libraries []struct{ Name, Version, Text string }
-	list, err := os.ReadFile("internal/page/assets/licenses.json")
+	list, err := os.ReadFile("internal/webui/assets/licenses.json")
 	if err = errors.Join(err, json.Unmarshal(list, &libraries)); err != nil {
 		return nil, nil, fmt.Errorf("read the licenses of the page: %w", err)
 	}

@@ -113,7 +113,7 @@ check_shell() {
 # check_page needs web/node_modules, which make check-page installs.
 check_page() {
 	cd web && npx biome ci --error-on-warnings --colors=off && npx tsc && npx vite build --logLevel warn --outDir "$scratch/page" || return 1
-	diff -r -q "$scratch/page" ../internal/page/assets || { echo "internal/page/assets is outdated; run make page"; return 1; }
+	diff -r -q "$scratch/page" ../internal/webui/assets || { echo "internal/webui/assets is outdated; run make page"; return 1; }
 }
 
 failed=()

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/access/rotating"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -70,7 +70,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	}
 	tree, err := m.readClusterTree(ctx, cluster)
 	if err == nil {
-		err = localvolumes.CheckRotation(cluster, tree.Machines)
+		err = volumeops.CheckRotation(cluster, tree.Machines)
 	}
 	if err != nil {
 		return err

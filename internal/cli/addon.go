@@ -16,8 +16,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/operations"
+	addonops "github.com/slipway-project/slipway/internal/operations/addons"
 	"github.com/slipway-project/slipway/internal/operations/changes"
-	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/platform"
@@ -26,7 +26,7 @@ import (
 type addonsFlags struct {
 	target      targetFlags
 	from        buildFlags
-	change      equipment.Change
+	change      addonops.Change
 	timeout     time.Duration
 	dryRun, yes bool
 }
@@ -57,13 +57,13 @@ encryption only loads the image that network.encrypt in ClusterSettings needs, a
 }
 
 func (t *tool) changeAddonsCommand(enable bool, command *cobra.Command) *cobra.Command {
-	flags := addonsFlags{change: equipment.Change{Enable: enable}}
+	flags := addonsFlags{change: addonops.Change{Enable: enable}}
 	command.Args = func(command *cobra.Command, arguments []string) (err error) {
 		switch {
 		case len(arguments) == 0:
 			err = oneName("cluster")(command, arguments)
 		case len(arguments) > 1:
-			flags.change.Names, err = equipment.ParseNames(strings.Join(arguments[1:], ","), addons.Reported)
+			flags.change.Names, err = addonops.ParseNames(strings.Join(arguments[1:], ","), addons.Reported)
 		case !enable:
 			err = operations.UsageErrorf("%s needs a cluster and some of its add-ons: %s", command.CommandPath(), strings.Join(addons.All, ", "))
 		}
@@ -100,7 +100,7 @@ func (t *tool) listAddonsCommand() *cobra.Command {
 				return err
 			}
 			if output != formatTable {
-				return output.print(t.out, equipment.Rows(cluster))
+				return output.print(t.out, addonops.Rows(cluster))
 			}
 			return t.printAddons(cluster)
 		},
@@ -113,7 +113,7 @@ func (t *tool) listAddonsCommand() *cobra.Command {
 
 func (t *tool) printAddons(cluster *clusterv1.Cluster) error {
 	rows := [][]string{{"ADD-ON", "STATE", "DETAIL"}}
-	for _, row := range equipment.Rows(cluster) {
+	for _, row := range addonops.Rows(cluster) {
 		rows = append(rows, []string{row.Name, string(row.State), row.Detail})
 	}
 	err := writeTable(t.out, rows)
@@ -153,13 +153,13 @@ func (t *tool) changeAddons(ctx context.Context, flags addonsFlags, name string)
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
 		key: client.ObjectKeyFromObject(cluster), timeout: flags.timeout, operation: "change of add-ons", targetState: "ready with these add-ons",
-		kinds: clustertree.Kinds(), problems: equipment.Problems,
+		kinds: clustertree.Kinds(), problems: addonops.Problems,
 		steps: func(tree clustertree.Tree) []diagnosis.Step {
 			cluster = tree.Cluster
 			return flags.change.Steps(changed, tree)
 		},
 	}, newProgress(t.err, t.now)); err != nil {
-		return errors.Join(err, equipment.Unfinished(cluster))
+		return errors.Join(err, addonops.Unfinished(cluster))
 	}
 	return errors.Join(t.printAddons(cluster), flags.change.Verify(cluster))
 }

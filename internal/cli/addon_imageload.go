@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
+	"github.com/slipway-project/slipway/internal/operations/addons/delivering"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockermachine"

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
-	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
-	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
+	addonops "github.com/slipway-project/slipway/internal/operations/addons"
+	"github.com/slipway-project/slipway/internal/operations/addons/delivering"
 )
 
 // deliverAddonImages gives the images of all add-ons to the present and future nodes of a cluster.
@@ -60,7 +60,7 @@ func (t *tool) completeNodeImages(ctx context.Context, m *managementCluster, fla
 	if err := m.client.Get(ctx, key, cluster); err != nil {
 		return fmt.Errorf("read Cluster %s: %w", key, err)
 	}
-	if !addons.Managed(cluster) || !equipment.AnyLacksImages(ctx, m.containerEngine(flags.target), images) {
+	if !addons.Managed(cluster) || !addonops.AnyLacksImages(ctx, m.containerEngine(flags.target), images) {
 		return nil
 	}
 	flags.timeout = defaultWaitTimeout

@@ -10,8 +10,8 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/addons/delivering"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
-	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
 	"github.com/slipway-project/slipway/internal/operations/clusters/submit"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/classadoption"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 func (t *tool) classCommand() *cobra.Command {
@@ -72,8 +72,8 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 		return err
 	}
 	request := classadoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses}
-	objects, err := request.Plan(ctx, m.client, tree, simulate.ForecastOptions{
-		Source: simulate.Source{Extensions: m.extensions()}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(),
+	objects, err := request.Plan(ctx, m.client, tree, forecast.ForecastOptions{
+		Source: forecast.Source{Extensions: m.extensions()}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(),
 	})
 	if err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	addonops "github.com/slipway-project/slipway/internal/operations/addons"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
-	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
 	"github.com/slipway-project/slipway/internal/operations/clusters/submit"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
 )
@@ -41,7 +41,7 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 		return err
 	}
 	if flags.isNew {
-		subnet, err := equipment.CheckAddresses(ctx, m.client, cluster, layout.Infrastructure.ControlPlaneEndpoint.Host, layout.Infrastructure.Site)
+		subnet, err := addonops.CheckAddresses(ctx, m.client, cluster, layout.Infrastructure.ControlPlaneEndpoint.Host, layout.Infrastructure.Site)
 		if subnet != "" {
 			cluster.Annotations[addons.SubnetAnnotation] = subnet
 		}

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -28,28 +28,28 @@ func (t *tool) forecastUpgrade(ctx context.Context, m *managementCluster, flags 
 		return nil, err
 	}
 	planner := t.newPlanner(m, planFlags{target: flags.target, timeout: defaultPlanTimeout})
-	planner.CheckImages = func(context.Context, *simulate.Forecast) {} // the upgrade builds them
-	forecast, err := planner.ForecastUpgrade(ctx, tree.Cluster, edits)
+	planner.CheckImages = func(context.Context, *forecast.Forecast) {} // the upgrade builds them
+	predicted, err := planner.ForecastUpgrade(ctx, tree.Cluster, edits)
 	if err != nil {
 		t.printNote("there is no forecast of the machines: %s", phrase.OneLine(err.Error()))
 		return nil, ctx.Err()
 	}
 	if flags.dryRun {
-		fmt.Fprint(t.err, simulate.WaysText(forecast.Ways, ""))
+		fmt.Fprint(t.err, forecast.WaysText(predicted.Ways, ""))
 		// The forecast also has the classes of other clusters.
-		pending := slices.DeleteFunc(forecast.Pending, func(p simulate.PendingObject) bool {
-			return forecast.IncompleteReason != "" || strings.HasPrefix(p.Object, clusterv1.ClusterClassKind+" ")
+		pending := slices.DeleteFunc(predicted.Pending, func(p forecast.PendingObject) bool {
+			return predicted.IncompleteReason != "" || strings.HasPrefix(p.Object, clusterv1.ClusterClassKind+" ")
 		})
 		for _, one := range pending[:min(len(pending), maxListedNames)] {
 			t.printNote("not ready at the end of the forecast: %s: %s", one.Object, phrase.OneLine(one.Message))
 		}
 	}
-	if forecast.IncompleteReason != "" {
-		t.printNote("the forecast of the machines is incomplete: %s", forecast.IncompleteReason)
+	if predicted.IncompleteReason != "" {
+		t.printNote("the forecast of the machines is incomplete: %s", predicted.IncompleteReason)
 	}
 	if !edits.OfClass() {
 		return nil, nil
 	}
-	images, _ := hostImages(forecast.Hosts)
+	images, _ := hostImages(predicted.Hosts)
 	return images, nil
 }

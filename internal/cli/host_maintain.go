@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 )
 
 func (t *tool) hostMaintainCommand() *cobra.Command {
@@ -29,7 +29,7 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 			return v.HandBack(ctx, names[0], timeout)
 		case moveVolumes:
 			p := newProgress(t.err, t.now)
-			err := v.MoveVolumes(ctx, names[0], allowOutage, localvolumes.Tasks{Report: p.showTask}, func(summary string) {
+			err := v.MoveVolumes(ctx, names[0], allowOutage, volumeops.Tasks{Report: p.showTask}, func(summary string) {
 				p.done("")
 				v.Report("%s.", summary)
 			})

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -19,7 +20,6 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -96,9 +96,9 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 }
 
 // addBundlesToForecast adds the first machine that waits for each missing bundle.
-func addBundlesToForecast(m *managementCluster, forecast *simulate.Forecast) {
+func addBundlesToForecast(m *managementCluster, predicted *forecast.Forecast) {
 	seen := map[[2]string]bool{}
-	for _, host := range forecast.Hosts {
+	for _, host := range predicted.Hosts {
 		bundle := [2]string{host.Version, host.Architecture}
 		if host.Architecture == "" || seen[bundle] || !m.isLocal() {
 			continue
@@ -106,7 +106,7 @@ func addBundlesToForecast(m *managementCluster, forecast *simulate.Forecast) {
 		seen[bundle] = true
 		missing, _ := machineimage.MissingBundles(bundle[:1], bundle[1:]) // a cache that cannot be read may not be that of the controllers
 		for _, build := range missing {
-			forecast.Pending = slices.Insert(forecast.Pending, 0, simulate.PendingObject{
+			predicted.Pending = slices.Insert(predicted.Pending, 0, forecast.PendingObject{
 				Object: "Machine " + host.Machine.String(), Outcome: string(plan.Blocked), Reason: hostsv1.BundleNotAvailableReason,
 				Message: "the bundle " + build.Name + " does not exist; build it with: " + build.Command,
 			})

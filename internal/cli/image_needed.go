@@ -17,12 +17,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/clusters/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/platform"
 )
@@ -196,8 +196,8 @@ func missingImageText(name string, from buildFlags) string {
 
 // hostImages returns the node images of planned machines, and for each image the first machine that needs it. It skips
 // machines of other providers.
-func hostImages(hosts []simulate.Host) (names []string, first map[string]simulate.Host) {
-	first = map[string]simulate.Host{}
+func hostImages(hosts []forecast.Host) (names []string, first map[string]forecast.Host) {
+	first = map[string]forecast.Host{}
 	for _, host := range hosts {
 		path := nodeimages.Path(host.Object)
 		if path == nil {
@@ -216,13 +216,13 @@ func hostImages(hosts []simulate.Host) (names []string, first map[string]simulat
 }
 
 // addImagesToForecast adds the machines that cannot start because their image is missing.
-func addImagesToForecast(ctx context.Context, m *managementCluster, flags targetFlags, forecast *simulate.Forecast) {
-	names, first := hostImages(forecast.Hosts)
+func addImagesToForecast(ctx context.Context, m *managementCluster, flags targetFlags, predicted *forecast.Forecast) {
+	names, first := hostImages(predicted.Hosts)
 	if len(names) == 0 {
 		return
 	}
 	notChecked := func(cause string) {
-		forecast.Notes = append(forecast.Notes, fmt.Sprintf("Did not check whether image %s exists: %s.", strings.Join(names, " and "), cause))
+		predicted.Notes = append(predicted.Notes, fmt.Sprintf("Did not check whether image %s exists: %s.", strings.Join(names, " and "), cause))
 	}
 	if !m.isLocal() {
 		notChecked("the management cluster is not on this machine")
@@ -233,20 +233,20 @@ func addImagesToForecast(ctx context.Context, m *managementCluster, flags target
 		notChecked(phrase.OneLine(err.Error()))
 		return
 	}
-	forecast.Pending = append(missingImageBlockers(missing, first), forecast.Pending...)
-	markMissingImages(missing, forecast)
+	predicted.Pending = append(missingImageBlockers(missing, first), predicted.Pending...)
+	markMissingImages(missing, predicted)
 	for _, name := range missing {
 		if canBePulled(name) {
-			forecast.Notes = append(forecast.Notes, fmt.Sprintf("Image %s is not on this machine; the first machine pulls it, which this plan did not try.", name))
+			predicted.Notes = append(predicted.Notes, fmt.Sprintf("Image %s is not on this machine; the first machine pulls it, which this plan did not try.", name))
 		}
 	}
 }
 
 // markMissingImages adds the missing images to the results of clusters that need them.
-func markMissingImages(missing []string, forecast *simulate.Forecast) {
+func markMissingImages(missing []string, predicted *forecast.Forecast) {
 	needed := map[types.NamespacedName][]string{}
-	for _, host := range forecast.Hosts {
-		names, _ := hostImages([]simulate.Host{host})
+	for _, host := range predicted.Hosts {
+		names, _ := hostImages([]forecast.Host{host})
 		cluster := types.NamespacedName{Namespace: host.Machine.Namespace, Name: host.Object.GetLabels()[clusterv1.ClusterNameLabel]}
 		for _, name := range names {
 			if slices.Contains(missing, name) && !slices.Contains(needed[cluster], name) && !canBePulled(name) {
@@ -254,20 +254,20 @@ func markMissingImages(missing []string, forecast *simulate.Forecast) {
 			}
 		}
 	}
-	for i := range forecast.Summaries {
-		if images := needed[forecast.Summaries[i].Cluster]; len(images) > 0 {
-			forecast.Summaries[i].Settled = false
-			forecast.Summaries[i].Text = fmt.Sprintf("blocked until image %s exists; then %s", strings.Join(images, " and "), forecast.Summaries[i].Text)
+	for i := range predicted.Summaries {
+		if images := needed[predicted.Summaries[i].Cluster]; len(images) > 0 {
+			predicted.Summaries[i].Settled = false
+			predicted.Summaries[i].Text = fmt.Sprintf("blocked until image %s exists; then %s", strings.Join(images, " and "), predicted.Summaries[i].Text)
 		}
 	}
 }
 
 // missingImageBlockers returns a blocked machine for each missing image.
-func missingImageBlockers(missing []string, first map[string]simulate.Host) []simulate.PendingObject {
-	var open []simulate.PendingObject
+func missingImageBlockers(missing []string, first map[string]forecast.Host) []forecast.PendingObject {
+	var open []forecast.PendingObject
 	for _, name := range missing {
 		if !canBePulled(name) {
-			open = append(open, simulate.PendingObject{
+			open = append(open, forecast.PendingObject{
 				Object: "Machine " + first[name].Machine.String(), Outcome: "Blocked", Reason: "ImageNotAvailable", Message: missingImageText(name, buildFlags{}),
 			})
 		}

@@ -17,11 +17,11 @@ import (
 	"k8s.io/client-go/rest"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // startFakeContainerEngine serves the image requests of the Docker API, and sets DOCKER_HOST.
@@ -170,7 +170,7 @@ func TestAddImagesToForecast(t *testing.T) {
 	t.Setenv("KUBECONFIG", "")
 	t.Setenv("SLIPWAY_HOME", t.TempDir())
 	startFakeContainerEngine(t, "slipway/node:v1.37.1")
-	host := func(kind, name, version, image string) simulate.Host {
+	host := func(kind, name, version, image string) forecast.Host {
 		object := &unstructured.Unstructured{}
 		object.SetGroupVersionKind(clustertree.DockerMachineKind)
 		object.SetKind(kind)
@@ -183,32 +183,32 @@ func TestAddImagesToForecast(t *testing.T) {
 		case image != "":
 			setField(t, object, image, "spec", "customImage")
 		}
-		return simulate.Host{Machine: types.NamespacedName{Namespace: "default", Name: name}, Version: version, Object: object}
+		return forecast.Host{Machine: types.NamespacedName{Namespace: "default", Name: name}, Version: version, Object: object}
 	}
-	hosts := []simulate.Host{
+	hosts := []forecast.Host{
 		host("DockerMachine", "there", "v1.37.1", ""), host("DockerMachine", "lacking", older, ""), host("DockerMachine", "again", older, ""),
 		host("DockerMachine", "pulled", "v1.37.1", "kindest/node:v1.37.1"), host("RackMachine", "unknown", "v1.30.0", ""),
 		host("DevMachine", "memory", "v1.30.0", ""), host("DevMachine", "also pulled", "v1.37.1", "kindest/node:v1.37.1"),
 	}
 	m := &managementCluster{id: "m1", config: &rest.Config{Host: "https://127.0.0.1:6443"}}
-	forecast := simulate.Forecast{Hosts: hosts}
+	predicted := forecast.Forecast{Hosts: hosts}
 	for _, name := range []string{"demo", "other"} {
-		forecast.Summaries = append(forecast.Summaries, simulate.Summary{Settled: true, Text: "Available", Cluster: types.NamespacedName{Namespace: "default", Name: name}})
+		predicted.Summaries = append(predicted.Summaries, forecast.Summary{Settled: true, Text: "Available", Cluster: types.NamespacedName{Namespace: "default", Name: name}})
 	}
-	addImagesToForecast(t.Context(), m, targetFlags{}, &forecast)
-	if reached := forecast.Summaries; reached[0].Settled || reached[0].Text != "blocked until image slipway/node:"+older+" exists; then Available" || !reached[1].Settled || reached[1].Text != "Available" {
+	addImagesToForecast(t.Context(), m, targetFlags{}, &predicted)
+	if reached := predicted.Summaries; reached[0].Settled || reached[0].Text != "blocked until image slipway/node:"+older+" exists; then Available" || !reached[1].Settled || reached[1].Text != "Available" {
 		t.Errorf("results: %+v", reached)
 	}
-	if len(forecast.Pending) != 1 || forecast.Pending[0].Object != "Machine default/lacking" || !strings.Contains(forecast.Pending[0].Message, "slipway image build --kubernetes-version "+older) {
-		t.Errorf("blocked: %+v", forecast.Pending)
+	if len(predicted.Pending) != 1 || predicted.Pending[0].Object != "Machine default/lacking" || !strings.Contains(predicted.Pending[0].Message, "slipway image build --kubernetes-version "+older) {
+		t.Errorf("blocked: %+v", predicted.Pending)
 	}
-	if len(forecast.Notes) != 1 || !strings.Contains(forecast.Notes[0], "kindest/node:v1.37.1 is not on this machine") {
-		t.Errorf("notes: %q", forecast.Notes)
+	if len(predicted.Notes) != 1 || !strings.Contains(predicted.Notes[0], "kindest/node:v1.37.1 is not on this machine") {
+		t.Errorf("notes: %q", predicted.Notes)
 	}
 	m.config.Host = "https://management.example.com"
-	forecast = simulate.Forecast{Hosts: hosts}
-	addImagesToForecast(t.Context(), m, targetFlags{}, &forecast)
-	if len(forecast.Pending) != 0 || len(forecast.Notes) != 1 || !strings.Contains(forecast.Notes[0], "the management cluster is not on this machine") {
-		t.Errorf("remote management cluster: %+v %q", forecast.Pending, forecast.Notes)
+	predicted = forecast.Forecast{Hosts: hosts}
+	addImagesToForecast(t.Context(), m, targetFlags{}, &predicted)
+	if len(predicted.Pending) != 0 || len(predicted.Notes) != 1 || !strings.Contains(predicted.Notes[0], "the management cluster is not on this machine") {
+		t.Errorf("remote management cluster: %+v %q", predicted.Pending, predicted.Notes)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/fleet"
-	"github.com/slipway-project/slipway/internal/page"
 	"github.com/slipway-project/slipway/internal/system/platform"
+	"github.com/slipway-project/slipway/internal/webui"
 )
 
 type uiFlags struct {
@@ -80,11 +80,11 @@ func (t *tool) servePage(ctx context.Context, flags uiFlags) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go server.Fleet.Run(ctx)
-	page.SetMediaTypes()
+	webui.SetMediaTypes()
 	return server.Serve(ctx, listener)
 }
 
-func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, error) {
+func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*webui.Server, error) {
 	m, err := t.connect(ctx, flags.target)
 	if err != nil {
 		return nil, err
@@ -103,12 +103,12 @@ func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, 
 	if err != nil {
 		return nil, err
 	}
-	session := page.Session{Server: m.config.Host, Namespace: m.namespace, AllowWrites: flags.allowWrites, Versions: catalog.PinnedVersions()}
+	session := webui.Session{Server: m.config.Host, Namespace: m.namespace, AllowWrites: flags.allowWrites, Versions: catalog.PinnedVersions()}
 	if options.Namespaces[0] != metav1.NamespaceAll {
 		session.Namespaces = options.Namespaces
 	}
 	planner := t.newPlanner(m, planFlags{target: flags.target, fieldManager: "kubectl", timeout: defaultPlanTimeout})
 	watched := fleet.New(options)
 	planner.Index = watched
-	return &page.Server{Session: session, Fleet: watched, Planner: planner}, nil
+	return &webui.Server{Session: session, Fleet: watched, Planner: planner}, nil
 }

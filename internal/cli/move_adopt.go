@@ -15,12 +15,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/deploy/controllers"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/management/adoption"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -98,7 +98,7 @@ func (t *tool) adoptManagementCluster(ctx context.Context, flags adoptionFlags) 
 		Install: func(ctx context.Context, objects []client.Object) error {
 			return install.Objects(ctx, m.config, objects, m.withWarnings)
 		},
-		Forecast: func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (simulate.AdoptionForecast, error) {
+		Forecast: func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (forecast.AdoptionForecast, error) {
 			return t.forecastAdoption(ctx, m, namespaces, crds, flags.timeout)
 		},
 	}
@@ -154,10 +154,10 @@ func controllerPods(image string) ([]client.Object, error) {
 
 func (t *tool) forecastAdoption(
 	ctx context.Context, m *managementCluster, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition, limit time.Duration,
-) (simulate.AdoptionForecast, error) {
+) (forecast.AdoptionForecast, error) {
 	known, err := newScheme()
 	if err != nil {
-		return simulate.AdoptionForecast{}, err
+		return forecast.AdoptionForecast{}, err
 	}
 	selected := map[string]bool{}
 	for _, namespace := range namespaces {
@@ -167,10 +167,10 @@ func (t *tool) forecastAdoption(
 	defer done()
 	workloads, err := t.newPlanner(m, planFlags{}).ConnectWorkloads(connected, selected)
 	if err != nil {
-		return simulate.AdoptionForecast{}, err
+		return forecast.AdoptionForecast{}, err
 	}
-	return simulate.ForecastAdoption(ctx, simulate.ForecastOptions{
-		Source: simulate.Source{Reader: m.client, Workloads: workloads, Extensions: m.extensions(), Namespaces: namespaces},
+	return forecast.ForecastAdoption(ctx, forecast.ForecastOptions{
+		Source: forecast.Source{Reader: m.client, Workloads: workloads, Extensions: m.extensions(), Namespaces: namespaces},
 		Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(), Timeout: limit,
 	}, crds)
 }

@@ -9,8 +9,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations/management/adoption"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -35,13 +35,13 @@ func TestAdoptUsageErrors(t *testing.T) {
 }
 
 func TestAdoptReportEscapesHostileText(t *testing.T) {
-	forecast := &simulate.AdoptionForecast{Forecast: simulate.Forecast{Notes: []string{hostileText}, Report: simulate.Report{
-		Summaries: []simulate.Summary{{Object: hostileText, Text: hostileText}}, Actions: []simulate.Action{{Target: hostileText, Reason: hostileText}},
-		Pending: []simulate.PendingObject{{Object: hostileText, Message: hostileText}},
+	predicted := &forecast.AdoptionForecast{Forecast: forecast.Forecast{Notes: []string{hostileText}, Report: forecast.Report{
+		Summaries: []forecast.Summary{{Object: hostileText, Text: hostileText}}, Actions: []forecast.Action{{Target: hostileText, Reason: hostileText}},
+		Pending: []forecast.PendingObject{{Object: hostileText, Message: hostileText}},
 	}}}
 	var out strings.Builder
 	err := printAdoptionReport(terminal.NewWriter(&out), &adoption.Report{
-		Providers: []adoption.Manager{{Provider: hostileText, Version: hostileText, Name: hostileText}}, Forecast: forecast, Obstacles: []string{hostileText},
+		Providers: []adoption.Manager{{Provider: hostileText, Version: hostileText, Name: hostileText}}, Forecast: predicted, Obstacles: []string{hostileText},
 	})
 	if err != nil || strings.Contains(out.String(), "No machine would be replaced") {
 		t.Errorf("got %v and:\n%s", err, &out)

@@ -15,11 +15,11 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -137,11 +137,11 @@ func (t *tool) planCommit(ctx context.Context, in io.Reader, flags planFlags, ba
 	if err != nil {
 		return err
 	}
-	forecast, err := t.newPlanner(m, flags).PlanCommit(ctx, before, after, remarks...)
+	predicted, err := t.newPlanner(m, flags).PlanCommit(ctx, before, after, remarks...)
 	if err != nil {
 		return err
 	}
-	return t.showForecast(forecast, flags)
+	return t.showForecast(predicted, flags)
 }
 
 func (t *tool) connectForFiles(ctx context.Context, flags targetFlags, objects []changes.Write) (*managementCluster, error) {
@@ -155,11 +155,11 @@ func (t *tool) connectForFiles(ctx context.Context, flags targetFlags, objects [
 	return m, m.checkInstalled()
 }
 
-func (t *tool) showForecast(forecast simulate.Forecast, flags planFlags) (err error) {
+func (t *tool) showForecast(predicted forecast.Forecast, flags planFlags) (err error) {
 	if flags.output != formatTable {
-		err = flags.output.print(t.out, forecast)
+		err = flags.output.print(t.out, predicted)
 	} else {
-		text := forecast.Text()
+		text := predicted.Text()
 		if _, err = io.WriteString(t.out, text); !flags.showValues && strings.Contains(text, plan.Redacted) {
 			t.printNote("--show-values shows the hidden values, except the data of Secrets.")
 		}
@@ -167,7 +167,7 @@ func (t *tool) showForecast(forecast simulate.Forecast, flags planFlags) (err er
 	if err != nil || !flags.failIfBlocked {
 		return err
 	}
-	return checkForecast(forecast)
+	return checkForecast(predicted)
 }
 
 func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner {
@@ -175,9 +175,9 @@ func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner
 		Client: m.client, Namespace: m.namespace, Controllers: t.wiring.SimulatedControllers, Connect: t.wiring.ConnectWorkloads, Now: t.now,
 		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout, Charts: t.wiring.Charts,
 		Extensions: m.extensions(), ShowValues: flags.showValues, PruneFields: flags.pruneFields, TakeFromCommands: len(flags.files) > 0,
-		CheckImages: func(ctx context.Context, forecast *simulate.Forecast) {
-			addImagesToForecast(ctx, m, flags.target, forecast)
-			addBundlesToForecast(m, forecast)
+		CheckImages: func(ctx context.Context, predicted *forecast.Forecast) {
+			addImagesToForecast(ctx, m, flags.target, predicted)
+			addBundlesToForecast(m, predicted)
 		},
 	}
 }
@@ -235,7 +235,7 @@ func (m *managementCluster) extensions() extensions.Transport {
 
 // planControllers returns the next steps of each controller for the objects of a Cluster. If names select some controllers, these must
 // not need the workload cluster.
-func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluster client.ObjectKey, names ...string) ([]simulate.ControllerPlan, error) {
+func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluster client.ObjectKey, names ...string) ([]forecast.ControllerPlan, error) {
 	known, err := newScheme()
 	if err != nil {
 		return nil, err
@@ -256,14 +256,14 @@ func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluste
 		return nil, err
 	}
 	bench.Operators = map[string]engine.Operator{hooks.System: preview}
-	controllers := slices.DeleteFunc(t.wiring.SimulatedControllers(), func(c simulate.Controller) bool {
+	controllers := slices.DeleteFunc(t.wiring.SimulatedControllers(), func(c forecast.Controller) bool {
 		return len(names) > 0 && !slices.Contains(names, c(bench).Name())
 	})
-	return simulate.PlanCluster(ctx, bench, controllers, cluster)
+	return forecast.PlanCluster(ctx, bench, controllers, cluster)
 }
 
 // controllerPlansText formats the next steps. It omits controllers without any, unless full is set.
-func controllerPlansText(all []simulate.ControllerPlan, full bool) string {
+func controllerPlansText(all []forecast.ControllerPlan, full bool) string {
 	var out strings.Builder
 	for _, looked := range all {
 		if !full && looked.Outcome == string(plan.Converged) {

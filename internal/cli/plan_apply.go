@@ -15,12 +15,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -88,7 +88,7 @@ func (t *tool) applyFiles(ctx context.Context, in io.Reader, flags applyFlags) e
 		}
 		return t.showForecast(proposal.Forecast, flags.planFlags)
 	}
-	planner.CheckImages = func(context.Context, *simulate.Forecast) {} // the review builds them
+	planner.CheckImages = func(context.Context, *forecast.Forecast) {} // the review builds them
 	proposal, err := planner.PlanAndApply(ctx, objects, remarks, t.newReview(ctx, m, flags))
 	if errors.Is(err, changes.ErrOutdated) {
 		return withHint(err, "Run the same command again for a new plan")

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/changes"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // errBlocked has a separate exit code, so that a pipeline can distinguish a blocked plan from a failed command.
@@ -22,15 +22,15 @@ func addFailIfBlockedFlag(command *cobra.Command, fail *bool) {
 }
 
 // checkForecast also fails for a partial result, which does not show that nothing is blocked.
-func checkForecast(forecast simulate.Forecast) error {
-	objects := changes.BlockedObjects(forecast)
-	if len(objects) == 0 && forecast.IncompleteReason != "" {
-		return fmt.Errorf("--fail-if-blocked: the plan is incomplete: %s", forecast.IncompleteReason)
+func checkForecast(predicted forecast.Forecast) error {
+	objects := changes.BlockedObjects(predicted)
+	if len(objects) == 0 && predicted.IncompleteReason != "" {
+		return fmt.Errorf("--fail-if-blocked: the plan is incomplete: %s", predicted.IncompleteReason)
 	}
 	return blockedError(objects)
 }
 
-func checkControllerPlans(all []simulate.ControllerPlan) error {
+func checkControllerPlans(all []forecast.ControllerPlan) error {
 	var objects []string
 	for _, one := range all {
 		if changes.NeedsPerson(one.Outcome) {

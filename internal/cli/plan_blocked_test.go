@@ -7,22 +7,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 func TestWhichForecastsAreBlocked(t *testing.T) {
-	pending := func(outcome string) simulate.Report {
-		return simulate.Report{Pending: []simulate.PendingObject{{Object: "Machine default/a", Outcome: outcome}}}
+	pending := func(outcome string) forecast.Report {
+		return forecast.Report{Pending: []forecast.PendingObject{{Object: "Machine default/a", Outcome: outcome}}}
 	}
 	for name, test := range map[string]struct {
-		forecast       simulate.Forecast
+		forecast       forecast.Forecast
 		fails, blocked bool
 	}{
-		"waiting":       {forecast: simulate.Forecast{Report: pending("Waiting")}},
-		"failed":        {simulate.Forecast{Report: pending("Failed")}, true, true},
-		"incomplete":    {simulate.Forecast{IncompleteReason: "the time limit was reached"}, true, false},
-		"refused class": {simulate.Forecast{Classes: &simulate.ClassForecast{Effects: []simulate.ClusterEffect{{}, {Refused: "no"}}}}, true, true},
+		"waiting":       {forecast: forecast.Forecast{Report: pending("Waiting")}},
+		"failed":        {forecast.Forecast{Report: pending("Failed")}, true, true},
+		"incomplete":    {forecast.Forecast{IncompleteReason: "the time limit was reached"}, true, false},
+		"refused class": {forecast.Forecast{Classes: &forecast.ClassForecast{Effects: []forecast.ClusterEffect{{}, {Refused: "no"}}}}, true, true},
 	} {
 		if err := checkForecast(test.forecast); (err != nil) != test.fails || errors.Is(err, errBlocked) != test.blocked {
 			t.Errorf("%s: got %v", name, err)

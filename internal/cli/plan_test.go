@@ -28,18 +28,18 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinedeployment"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
-func newStepper[Snapshot, Status any](c engine.Controller[Snapshot, Status]) simulate.Controller {
+func newStepper[Snapshot, Status any](c engine.Controller[Snapshot, Status]) forecast.Controller {
 	return func(bench engine.StepperOptions) *engine.Stepper { return engine.NewStepper(bench, c) }
 }
 
-func planningControllers() []simulate.Controller {
-	return []simulate.Controller{
+func planningControllers() []forecast.Controller {
+	return []forecast.Controller{
 		newStepper(cluster.Controller()), newStepper(kubeadmcontrolplane.Controller()), newStepper(machinedeployment.Controller()),
 		newStepper(machineset.Controller()), newStepper(machine.Controller()), newStepper(kubeadmconfig.Controller()),
 	}
@@ -119,17 +119,17 @@ func TestPlanOnManagementCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	forecast, err := forecastOf(t, tool, m, objects, flags)
+	predicted, err := forecastOf(t, tool, m, objects, flags)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, summary := range forecast.Summaries {
+	for _, summary := range predicted.Summaries {
 		if !summary.Settled {
 			t.Errorf("%s: %s", summary.Object, summary.Text)
 		}
 	}
 	real, invented := 0, 0
-	for _, action := range forecast.Actions {
+	for _, action := range predicted.Actions {
 		switch {
 		case action.Verb != "create" || !strings.HasPrefix(action.Target, "Machine "):
 		case action.ProvisionalName:
@@ -139,7 +139,7 @@ func TestPlanOnManagementCluster(t *testing.T) {
 		}
 	}
 	if real != 3 || invented != 1 {
-		t.Errorf("%d Machines with their later names and %d with generated names, want 3 of the control plane and 1 worker:\n%s", real, invented, forecast.Text())
+		t.Errorf("%d Machines with their later names and %d with generated names, want 3 of the control plane and 1 worker:\n%s", real, invented, predicted.Text())
 	}
 
 	looked, err := tool.planControllers(t.Context(), m, client.ObjectKey{Namespace: "default", Name: "demo"})
@@ -171,11 +171,11 @@ func testClientSideApply(t *testing.T, tool *tool, direct, m *managementCluster,
 		t.Fatal(err)
 	}
 	flags.fieldManager, flags.forceConflicts = "upgrade", true
-	forecast, err := forecastOf(t, tool, m, objects, flags)
+	predicted, err := forecastOf(t, tool, m, objects, flags)
 	if err != nil {
 		t.Fatal(err)
 	}
-	notes := slices.DeleteFunc(slices.Clone(forecast.Notes), func(note string) bool { return !strings.Contains(note, "was last applied without --server-side") })
+	notes := slices.DeleteFunc(slices.Clone(predicted.Notes), func(note string) bool { return !strings.Contains(note, "was last applied without --server-side") })
 	if len(notes) != 1 || !strings.HasPrefix(notes[0], "DockerMachineTemplate default/"+template.GetName()+" ") {
 		t.Errorf("got notes %q, want one for the template and none for the control plane", notes)
 	}
@@ -311,12 +311,12 @@ func TestPlanUsage(t *testing.T) {
 }
 
 func TestControllerPlansText(t *testing.T) {
-	all := []simulate.ControllerPlan{
+	all := []forecast.ControllerPlan{
 		{Controller: "machine", Object: "Machine default/m", Outcome: "Waiting", Reason: "WaitingForNode", Message: "no Node\nyet", Text: "outcome: x\n"},
-		{Controller: "machineset", Object: "MachineSet default/s", Outcome: "Acting", Reason: "ScalingUp", Actions: []simulate.PlannedAction{{Action: "create Machine default/m", Reason: "too few replicas"}}},
+		{Controller: "machineset", Object: "MachineSet default/s", Outcome: "Acting", Reason: "ScalingUp", Actions: []forecast.PlannedAction{{Action: "create Machine default/m", Reason: "too few replicas"}}},
 	}
-	settled := simulate.ControllerPlan{Controller: "cluster", Object: "Cluster default/c", Outcome: "Converged", Reason: "Applied", Text: "outcome: settled\n"}
-	if text := controllerPlansText([]simulate.ControllerPlan{settled}, false); !strings.HasPrefix(text, "Nothing to do.") {
+	settled := forecast.ControllerPlan{Controller: "cluster", Object: "Cluster default/c", Outcome: "Converged", Reason: "Applied", Text: "outcome: settled\n"}
+	if text := controllerPlansText([]forecast.ControllerPlan{settled}, false); !strings.HasPrefix(text, "Nothing to do.") {
 		t.Errorf("without next steps: %s", text)
 	}
 	all = append(all, settled)
@@ -330,10 +330,10 @@ func TestControllerPlansText(t *testing.T) {
 	}
 }
 
-func forecastOf(t *testing.T, tool *tool, m *managementCluster, objects []changes.Write, flags planFlags) (simulate.Forecast, error) {
+func forecastOf(t *testing.T, tool *tool, m *managementCluster, objects []changes.Write, flags planFlags) (forecast.Forecast, error) {
 	proposal, err := tool.newPlanner(m, flags).Plan(t.Context(), objects)
 	if err != nil {
-		return simulate.Forecast{}, err
+		return forecast.Forecast{}, err
 	}
 	return proposal.Forecast, nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/recovery"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -133,7 +133,7 @@ func (t *tool) followRestore(ctx context.Context, m *managementCluster, cluster 
 	}, p)
 	// The volumes do not need all Machines.
 	if record.Volumes != nil && ctx.Err() == nil {
-		tasks := localvolumes.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}
+		tasks := volumeops.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}
 		connect := func(ctx context.Context) (client.Reader, error) { return t.workloadReader(ctx, m, cluster) }
 		failure := recovery.RestoreVolumes(ctx, tasks, connect, func(summary string) { p.println("%s.", summary) })
 		if err = errors.Join(err, failure); failure != nil {

@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/data/store"
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 )

@@ -17,7 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 )
 
 func (t *tool) volumeCommand() *cobra.Command {
@@ -61,7 +61,7 @@ func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string,
 	if err != nil {
 		return err
 	}
-	entries := localvolumes.List(tree.Machines...)
+	entries := volumeops.List(tree.Machines...)
 	if output != formatTable {
 		return output.print(t.out, entries)
 	}
@@ -72,9 +72,9 @@ func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string,
 	return t.printVolumes(entries)
 }
 
-func (t *tool) printVolumes(entries []localvolumes.Entry) error {
+func (t *tool) printVolumes(entries []volumeops.Entry) error {
 	rows := [][]string{{"CLAIM", "MACHINE", "VOLUME", "STATE"}}
-	saved := slices.ContainsFunc(entries, func(entry localvolumes.Entry) bool { return !entry.Saved.IsZero() })
+	saved := slices.ContainsFunc(entries, func(entry volumeops.Entry) bool { return !entry.Saved.IsZero() })
 	if saved {
 		rows[0] = append(rows[0], "LAST BACKUP")
 	}
@@ -135,7 +135,7 @@ func (t *tool) discardVolumes(ctx context.Context, target targetFlags, name stri
 		fmt.Fprintf(t.out, "No volume holds Machine %s.\n", machine.Name)
 		return nil
 	}
-	if err := t.printVolumes(localvolumes.List(*machine)); err != nil {
+	if err := t.printVolumes(volumeops.List(*machine)); err != nil {
 		return err
 	}
 	if !yes {
@@ -147,7 +147,7 @@ func (t *tool) discardVolumes(ctx context.Context, target targetFlags, name stri
 			return errors.Join(err, errors.New("it was not confirmed"))
 		}
 	}
-	undo, err := localvolumes.Discard(ctx, m.client, machine)
+	undo, err := volumeops.Discard(ctx, m.client, machine)
 	if err != nil {
 		return err
 	}

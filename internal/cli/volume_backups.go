@@ -16,7 +16,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 )
 
 func (t *tool) volumeBackupCommand() *cobra.Command {
@@ -126,11 +126,11 @@ func (t *tool) readVolumeBackups(ctx context.Context, flags snapshotStoreFlags, 
 		if err != nil {
 			return nil, err
 		}
-		return localvolumes.Backups(ctx, nil, from, owner.key)
+		return volumeops.Backups(ctx, nil, from, owner.key)
 	}
 	m, err := t.connect(ctx, flags.target)
 	if err != nil {
 		return nil, err
 	}
-	return localvolumes.Backups(ctx, m.client, nil, client.ObjectKey{Namespace: m.namespace, Name: name})
+	return volumeops.Backups(ctx, m.client, nil, client.ObjectKey{Namespace: m.namespace, Name: name})
 }

@@ -18,7 +18,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -74,8 +74,8 @@ func (t *tool) restoreVolume(ctx context.Context, flags volumeRestoreFlags) (err
 	if flags.dryRun {
 		return operations.UsageErrorf("--dry-run shows the plan of a pattern or of --missing; the restore of one claim has none")
 	}
-	if spec.Claim, err = localvolumes.ParseClaim(spec.Claim); err == nil && spec.Restore.FromClaim != "" {
-		spec.Restore.FromClaim, err = localvolumes.ParseClaim(spec.Restore.FromClaim)
+	if spec.Claim, err = volumeops.ParseClaim(spec.Claim); err == nil && spec.Restore.FromClaim != "" {
+		spec.Restore.FromClaim, err = volumeops.ParseClaim(spec.Restore.FromClaim)
 	}
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (t *tool) restoreVolume(ctx context.Context, flags volumeRestoreFlags) (err
 
 func (t *tool) restoreVolumes(ctx context.Context, flags volumeRestoreFlags) error {
 	options := flags.spec.Restore
-	wanted := localvolumes.Selection{
+	wanted := volumeops.Selection{
 		Pattern: cmp.Or(flags.spec.Claim, "*/*"), Missing: flags.missing, FromCluster: options.FromCluster, Overwrite: options.Overwrite,
 	}
 	switch err := wanted.Check(); {
@@ -133,12 +133,12 @@ func (t *tool) restoreVolumes(ctx context.Context, flags volumeRestoreFlags) err
 			return errors.Join(err, errors.New("nothing was restored"))
 		}
 	}
-	return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error { return tasks.Restore(ctx, restore, done) })
+	return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error { return tasks.Restore(ctx, restore, done) })
 }
 
 func (t *tool) planVolumeRestore(
-	ctx context.Context, m *managementCluster, tasks localvolumes.Tasks, wanted localvolumes.Selection,
-) (none localvolumes.Restore, _ error) {
+	ctx context.Context, m *managementCluster, tasks volumeops.Tasks, wanted volumeops.Selection,
+) (none volumeops.Restore, _ error) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 	workload, err := t.workloadReader(ctx, m, tasks.Cluster)
@@ -161,7 +161,7 @@ func (t *tool) workloadReader(ctx context.Context, m *managementCluster, cluster
 	return client.New(config, client.Options{})
 }
 
-func (t *tool) printVolumeRestore(restore localvolumes.Restore) (err error) {
+func (t *tool) printVolumeRestore(restore volumeops.Restore) (err error) {
 	rows := [][]string{{"CLAIM", "NOW", "BACKUP", "AGE", "SIZE", "CONSISTENCY"}}
 	for _, b := range slices.Concat(restore.Groups...) {
 		age := duration.HumanDuration(t.now().Sub(b.Time))

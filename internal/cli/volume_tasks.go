@@ -12,7 +12,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -40,7 +40,7 @@ func optionalName(noun string) cobra.PositionalArgs {
 }
 
 // claimCommand completes a command whose argument is a claim. That is empty if the command's Args allow it.
-func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context, tasks localvolumes.Tasks, claim string) error) *cobra.Command {
+func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context, tasks volumeops.Tasks, claim string) error) *cobra.Command {
 	var flags claimFlags
 	if flags.addFlags(command); command.Args == nil {
 		command.Args = oneName("claim")
@@ -48,7 +48,7 @@ func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context
 	command.RunE = func(command *cobra.Command, arguments []string) (err error) {
 		var claim string
 		if len(arguments) > 0 {
-			if claim, err = localvolumes.ParseClaim(arguments[0]); err != nil {
+			if claim, err = volumeops.ParseClaim(arguments[0]); err != nil {
 				return err
 			}
 		}
@@ -70,10 +70,10 @@ func (t *tool) orOnlyCluster(ctx context.Context, target targetFlags, name, advi
 	if err != nil {
 		return "", err
 	}
-	return localvolumes.OnlyCluster(ctx, m.client, m.namespace, advice)
+	return volumeops.OnlyCluster(ctx, m.client, m.namespace, advice)
 }
 
-func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *managementCluster, none localvolumes.Tasks, _ error) {
+func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *managementCluster, none volumeops.Tasks, _ error) {
 	name, err := t.orOnlyCluster(ctx, flags.target, flags.cluster, "name the cluster with --cluster")
 	if err != nil {
 		return nil, none, err
@@ -82,12 +82,12 @@ func (t *tool) openVolumeTasks(ctx context.Context, flags claimFlags) (_ *manage
 	if err != nil {
 		return nil, none, err
 	}
-	tasks := localvolumes.Tasks{Client: m.client, Cluster: cluster}
+	tasks := volumeops.Tasks{Client: m.client, Cluster: cluster}
 	return m, tasks, tasks.Check(ctx)
 }
 
 // followTasks shows the progress of work, and then the sentences that it has given to done, also after a failure.
-func (t *tool) followTasks(tasks localvolumes.Tasks, work func(tasks localvolumes.Tasks, done func(sentence string)) error) error {
+func (t *tool) followTasks(tasks volumeops.Tasks, work func(tasks volumeops.Tasks, done func(sentence string)) error) error {
 	var lines []string
 	p := newProgress(t.err, t.now)
 	tasks.Report = p.showTask
@@ -102,8 +102,8 @@ func (t *tool) followTasks(tasks localvolumes.Tasks, work func(tasks localvolume
 	return err
 }
 
-func (t *tool) followTask(ctx context.Context, tasks localvolumes.Tasks, spec storagev1.VolumeTaskSpec) error {
-	return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error {
+func (t *tool) followTask(ctx context.Context, tasks volumeops.Tasks, spec storagev1.VolumeTaskSpec) error {
+	return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error {
 		summary, err := tasks.Run(ctx, spec)
 		if err == nil {
 			done(summary)
@@ -140,11 +140,11 @@ func (t *tool) taskCommand(command *cobra.Command, spec *storagev1.VolumeTaskSpe
 	if spec.Action == storagev1.Move || spec.Action == storagev1.Backup {
 		command.Flags().BoolVar(&spec.AllowOutage, "allow-outage", false, "also stop Pods whose PodDisruptionBudget can never allow it")
 	}
-	return t.claimCommand(command, func(ctx context.Context, tasks localvolumes.Tasks, claim string) error {
+	return t.claimCommand(command, func(ctx context.Context, tasks volumeops.Tasks, claim string) error {
 		if spec.Claim = claim; claim != "" {
 			return t.followTask(ctx, tasks, *spec)
 		}
-		return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error { return tasks.RunOnAll(ctx, spec.Action, done) })
+		return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error { return tasks.RunOnAll(ctx, spec.Action, done) })
 	})
 }
 
@@ -174,8 +174,8 @@ func (t *tool) volumeCancelCommand() *cobra.Command {
 		Long: `End the tasks of a claim. Its Pods return to the old data, unless they may have used the new copy already. In that
 case the claim keeps the new copy, and the old one stays as a retained volume. A VolumePolicy starts its tasks again.`,
 		Example: "  slipway volume cancel default/data-db-0 --cluster demo",
-	}, func(ctx context.Context, tasks localvolumes.Tasks, claim string) error {
-		return t.followTasks(tasks, func(tasks localvolumes.Tasks, done func(string)) error {
+	}, func(ctx context.Context, tasks volumeops.Tasks, claim string) error {
+		return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error {
 			results, err := tasks.Cancel(ctx, claim, revert)
 			for i := 0; err == nil && i < len(results); i++ {
 				done(results[i])

@@ -13,13 +13,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -124,7 +124,7 @@ func (t *tool) confirmedProblems(ctx context.Context, m *managementCluster, a cl
 }
 
 // plansIfAllowed returns no plans for a user without the rights. The statuses alone decide then.
-func (t *tool) plansIfAllowed(ctx context.Context, m *managementCluster, key client.ObjectKey, controllers ...string) []simulate.ControllerPlan {
+func (t *tool) plansIfAllowed(ctx context.Context, m *managementCluster, key client.ObjectKey, controllers ...string) []forecast.ControllerPlan {
 	if t.wiring.SimulatedControllers == nil {
 		return nil
 	}

@@ -13,11 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations/inspection/findings"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // Wiring holds the functions that the binary provides. Package cli imports no controller.
@@ -30,9 +30,9 @@ type Wiring struct {
 	SharingObjects func() []client.Object
 	// SimulatedControllers returns the controllers that slipway plan can run. Controllers of providers are missing,
 	// because they change real infrastructure.
-	SimulatedControllers func() []simulate.Controller
+	SimulatedControllers func() []forecast.Controller
 	// Charts forecasts Helm charts, and reads their releases.
-	Charts simulate.ChartTools
+	Charts forecast.ChartTools
 	// ConnectWorkloads connects to workload clusters, whose kubeconfigs it reads, until the context ends.
 	ConnectWorkloads func(context.Context, client.Reader) engine.Workloads
 	// WorkloadConfig parses the kubeconfig of a workload cluster, and refuses one that names files or programs.

@@ -10,7 +10,7 @@
 // that works: the installed package of slipway, the official release (package releases), or its sources.
 // The sources are Go modules, pinned in go.sum: one for each Kubernetes minor version (v1.37/) with a
 // separate module for CoreDNS, one for the container runtime (runtime/: containerd, network plugins, pause)
-// and one each for the add-ons (addons/) and the agents of the pod network (network/) and of nodes (../nodeagent). Go's checksum database verifies
+// and one each for the add-ons (addons/) and the agents of the pod network (../podnetwork) and of nodes (../nodeagent). Go's checksum database verifies
 // patch releases of Kubernetes other than the pinned one. Everything else comes from Debian packages
 // (packages debian and debianbase).
 //

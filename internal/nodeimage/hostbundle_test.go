@@ -49,7 +49,7 @@ func newBundleFixture(t *testing.T) bundleFixture {
 	buildtest.Succeed(t, err)
 	r := all[0]
 	source := buildtest.WriteTree(t, map[string]string{"nodeagent/main.go": "1", "nodeagent/alone.mod": "",
-		"nodeagent/alone.sum": "", "network/version.txt": "v0.1.0\n"})
+		"nodeagent/alone.sum": "", "podnetwork/version.txt": "v0.1.0\n"})
 	for _, dir := range []string{"runtime", "addons", filepath.Base(r.Dir)} {
 		buildtest.Succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
 	}

@@ -32,7 +32,7 @@ func testNodeBuild(t *testing.T) *nodeBuild {
 		"n/slipway-network": "n", "a/slipway-addons": "a", "k/kubernetes": "k", "k/etcd": "e", "k/coredns": "c",
 		"r/pause": "p", "r/runc": "r", "r/containerd": "c", "r/containerd-shim-runc-v2": "s", "r/ctr": "c",
 		"r/crictl": "c", "k/etcdctl": "c", "k/etcdutl": "u", "base/netfilter/" + debianbase.AuthoritiesFile: "a", "r/imagestore": "i",
-		"base/netfilter/usr/sbin/nft": "nft", "source/network/version.txt": "v0.2.0\n",
+		"base/netfilter/usr/sbin/nft": "nft", "source/podnetwork/version.txt": "v0.2.0\n",
 	})
 	for _, name := range parts.NetworkPlugins {
 		buildtest.Succeed(t, filetree.WriteFile(dir, "r/"+name, nil, 0o755))

@@ -34,16 +34,16 @@ var agentVersion = regexp.MustCompile(`^(v[0-9]+\.[0-9]+)\.[0-9]+$`)
 
 // networkTags returns the version and the series of the agent in a checkout.
 func networkTags(source string) (version, series string, err error) {
-	file := filepath.Join(source, "network", "version.txt")
+	file := filepath.Join(parts.NetworkModule(source), "version.txt")
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return "", "", fmt.Errorf("read version of the pod network's agent: %w", err)
 	}
-	parts := agentVersion.FindStringSubmatch(strings.TrimSpace(string(data)))
-	if parts == nil {
+	match := agentVersion.FindStringSubmatch(strings.TrimSpace(string(data)))
+	if match == nil {
 		return "", "", fmt.Errorf("read version of the pod network's agent: %s contains %q, which does not have the form v0.1.0", file, data)
 	}
-	return parts[0], parts[1], nil
+	return match[0], match[1], nil
 }
 
 // networkReferences returns the names of the agent's image. Clusters keep their manifest, so it also has the names of all earlier series.

@@ -17,13 +17,13 @@ import (
 )
 
 func TestNetworkTags(t *testing.T) {
-	dir := buildtest.WriteTree(t, map[string]string{"network/version.txt": "v0.12.3\n"})
+	dir := buildtest.WriteTree(t, map[string]string{"podnetwork/version.txt": "v0.12.3\n"})
 	version, series, err := networkTags(dir)
 	if err != nil || version != "v0.12.3" || series != "v0.12" {
 		t.Errorf("%q, %q, %v", version, series, err)
 	}
 	for _, broken := range []string{"0.1.0", "v0.1", "v0.1.0-beta", ""} {
-		_, _, err := networkTags(buildtest.WriteTree(t, map[string]string{"network/version.txt": broken}))
+		_, _, err := networkTags(buildtest.WriteTree(t, map[string]string{"podnetwork/version.txt": broken}))
 		buildtest.ExpectError(t, err, "version.txt", "v0.1.0")
 	}
 	if _, _, err := networkTags("."); err != nil {
@@ -35,9 +35,9 @@ func TestBuildNetwork(t *testing.T) {
 	testToolchain(t)
 	fake, address := buildtest.ServeEngine(t)
 	source := buildtest.WriteTree(t, map[string]string{
-		"network/version.txt": "v0.1.0\n",
-		"network/go.mod":      "module example.com/network\n\ngo 1.26.0\n",
-		"network/main.go":     "package main\n\nfunc main() {}\n",
+		"podnetwork/version.txt": "v0.1.0\n",
+		"podnetwork/go.mod":      "module example.com/network\n\ngo 1.26.0\n",
+		"podnetwork/main.go":     "package main\n\nfunc main() {}\n",
 	})
 	options := buildenv.Options{SourceDir: source, CacheDir: t.TempDir(), Docker: address}
 	build := func(reused bool) buildenv.Image {
@@ -74,7 +74,7 @@ func TestBuildNetwork(t *testing.T) {
 
 	// A newer version takes over the series. The older image keeps its version tag for clusters that
 	// use it.
-	if err := os.WriteFile(filepath.Join(source, "network", "version.txt"), []byte("v0.1.1\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(source, "podnetwork", "version.txt"), []byte("v0.1.1\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	second := build(false)

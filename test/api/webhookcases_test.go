@@ -47,7 +47,7 @@ func machineSpecRules(kind, spec string) []webhookRule {
 		inCRD("bootstrap has configRef or dataSecretName", rejected(kind, "give bootstrap.configRef, or bootstrap.dataSecretName", spec+".bootstrap={}")),
 		inCRD("the version is semantic", rejected(kind, "such as v1.37.1", spec+".version=v1.37")),
 		inCRD("the version is semantic", rejected(kind, "such as v1.37.1", spec+".version=vv1.37.1")),
-		inCRD("a version gets its v", accepted(kind, spec+".version=1.37.1")).testedBy("internal/simulate/versions_test.go", "func TestVersionsWithoutPrefix"),
+		inCRD("a version gets its v", accepted(kind, spec+".version=1.37.1")).testedBy("internal/forecast/versions_test.go", "func TestVersionsWithoutPrefix"),
 		inCRD("clusterName is immutable", rejected(kind, "clusterName cannot be changed", "spec.clusterName=b", spec+".clusterName=b").onUpdate()),
 		inCRD("nodeDeletionTimeoutSeconds is 10", accepted(kind)).stores(spec + ".deletion={nodeDeletionTimeoutSeconds: 10}"),
 	}
@@ -177,7 +177,7 @@ var controlPlaneRules = []webhookRule{
 	inCRD("replicas is odd with stacked etcd", accepted("KubeadmControlPlane", "spec.replicas=2", externalEtcd)),
 	inController("the same holds for the scale", "KubeadmControlPlane", "test/api/crds_test.go", `{"KubeadmControlPlane", 2, "replicas has to be odd"}`),
 	inCRD("the version is semantic", rejected("KubeadmControlPlane", "such as v1.37.1", "spec.version=1.36.x")),
-	inCRD("a version gets its v", accepted("KubeadmControlPlane", "spec.version=1.36.3")).testedBy("internal/simulate/versions_test.go", "func TestVersionsWithoutPrefix"),
+	inCRD("a version gets its v", accepted("KubeadmControlPlane", "spec.version=1.36.3")).testedBy("internal/forecast/versions_test.go", "func TestVersionsWithoutPrefix"),
 	inController("no minor version is skipped", "KubeadmControlPlane", "test/api/crds_test.go", `"v1.38.0", skippedMinorError`),
 	inCRD("the infrastructure has a kind", rejected("KubeadmControlPlane", "spec.machineTemplate.", "spec.machineTemplate.spec.infrastructureRef.kind=")),
 	inCRD("rollouts surge by 1", accepted("KubeadmControlPlane")).stores("spec.rollout={strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1}}}"),

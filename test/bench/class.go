@@ -18,9 +18,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 const (
@@ -78,15 +78,15 @@ func (b *benchmark) measureClass(ctx context.Context) (results classResults, err
 	changed := withMaxPods(class, 250)
 	appendToSpec(changed, "patches", maxPodsPatch)
 	start := time.Now()
-	forecast, err := b.planClass(ctx, changed)
+	predicted, err := b.planClass(ctx, changed)
 	if err != nil {
 		return results, err
 	}
-	rollout := forecast.Rollouts[0]
+	rollout := predicted.Rollouts[0]
 	results.PlanSeconds, results.Waves, results.StoppedIn = time.Since(start).Seconds(), len(rollout.Waves), rollout.StoppedIn
 	logf("plan: %.1f s, %d waves, stops in wave %d: %s", results.PlanSeconds, results.Waves, results.StoppedIn, rollout.Stopped)
 	results.Change, err = b.measure(ctx, func() error {
-		return changeInWaves(ctx, management, changed, forecast, func() error { return setMaxPods(ctx, management, broken, 200) })
+		return changeInWaves(ctx, management, changed, predicted, func() error { return setMaxPods(ctx, management, broken, 200) })
 	})
 	return results, err
 }
@@ -154,7 +154,7 @@ func patchCluster(ctx context.Context, management client.Client, number int, pat
 }
 
 // planClass runs slipway plan, which must predict a change that stops.
-func (b *benchmark) planClass(ctx context.Context, class *unstructured.Unstructured) (*simulate.ClassForecast, error) {
+func (b *benchmark) planClass(ctx context.Context, class *unstructured.Unstructured) (*forecast.ClassForecast, error) {
 	path := filepath.Join(b.home, "class.json")
 	if err := writeJSON(path, class); err != nil {
 		return nil, err
@@ -163,14 +163,14 @@ func (b *benchmark) planClass(ctx context.Context, class *unstructured.Unstructu
 	if err != nil {
 		return nil, err
 	}
-	var forecast struct {
-		Classes *simulate.ClassForecast `json:"classes"`
+	var predicted struct {
+		Classes *forecast.ClassForecast `json:"classes"`
 	}
-	if err := json.Unmarshal([]byte(output), &forecast); err != nil {
+	if err := json.Unmarshal([]byte(output), &predicted); err != nil {
 		return nil, fmt.Errorf("read the plan: %w", err)
 	}
-	if forecast.Classes == nil || len(forecast.Classes.Rollouts) != 1 || forecast.Classes.Rollouts[0].StoppedIn == 0 {
+	if predicted.Classes == nil || len(predicted.Classes.Rollouts) != 1 || predicted.Classes.Rollouts[0].StoppedIn == 0 {
 		return nil, fmt.Errorf("the plan does not predict that the change stops:\n%s", output)
 	}
-	return forecast.Classes, nil
+	return predicted.Classes, nil
 }

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 const (
@@ -78,7 +78,7 @@ func (r *waveRecorder) expect(events watch.Interface, waves [][]string, complete
 
 // changeInWaves applies a class that one Cluster cannot follow, calls repair when the change has stopped, and compares the waves
 // and the replaced machines with the forecast.
-func changeInWaves(ctx context.Context, management client.WithWatch, class *unstructured.Unstructured, forecast *simulate.ClassForecast, repair func() error) error {
+func changeInWaves(ctx context.Context, management client.WithWatch, class *unstructured.Unstructured, predicted *forecast.ClassForecast, repair func() error) error {
 	before, after, clusters := &clusterv1.MachineList{}, &clusterv1.MachineList{}, &clusterv1.ClusterList{}
 	for _, list := range []client.ObjectList{before, clusters} {
 		if err := management.List(ctx, list, client.InNamespace(fleetName)); err != nil {
@@ -95,7 +95,7 @@ func changeInWaves(ctx context.Context, management client.WithWatch, class *unst
 		return err
 	}
 	recorder := waveRecorder{oldRevision: clusters.Items[0].Annotations[topology.RevisionAnnotation], started: map[string]bool{}, done: map[string]bool{}}
-	rollout := forecast.Rollouts[0]
+	rollout := predicted.Rollouts[0]
 	untilStop := rollout.Waves[:rollout.StoppedIn]
 	if err := recorder.expect(events, untilStop, len(slices.Concat(untilStop...))-1, stoppedPeriod); err != nil {
 		return err
@@ -110,11 +110,11 @@ func changeInWaves(ctx context.Context, management client.WithWatch, class *unst
 	if err := management.List(ctx, after, client.InNamespace(fleetName)); err != nil {
 		return fmt.Errorf("list Machines: %w", err)
 	}
-	return compareReplaced(forecast.Effects, before.Items, after.Items)
+	return compareReplaced(predicted.Effects, before.Items, after.Items)
 }
 
 // compareReplaced compares the replaced machines in each Cluster with the forecast.
-func compareReplaced(effects []simulate.ClusterEffect, before, after []clusterv1.Machine) error {
+func compareReplaced(effects []forecast.ClusterEffect, before, after []clusterv1.Machine) error {
 	kept, replaced := map[types.UID]bool{}, map[string][]string{}
 	for i := range after {
 		kept[after[i].UID] = true

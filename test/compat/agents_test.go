@@ -13,13 +13,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	volumedata "github.com/slipway-project/slipway/internal/data/volumes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/access"
-	"github.com/slipway-project/slipway/internal/volumedata"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 

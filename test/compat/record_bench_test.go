@@ -24,9 +24,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/data/etcd/saver"
+	"github.com/slipway-project/slipway/internal/data/store"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/etcddata/saver"
-	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"

@@ -22,10 +22,10 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinehealthcheck"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
@@ -159,7 +159,7 @@ type spy struct {
 	management, workload *apistore.Store
 }
 
-func (s *spy) controllers(p *photographer) func(bool) []simulate.Controller {
+func (s *spy) controllers(p *photographer) func(bool) []forecast.Controller {
 	first := func(options engine.StepperOptions) *engine.Stepper {
 		if options.Writer != nil { // the simulation also has controllers that only plan
 			s.process = options
@@ -170,15 +170,15 @@ func (s *spy) controllers(p *photographer) func(bool) []simulate.Controller {
 		}
 		return engine.NewStepper(options, cluster.Controller())
 	}
-	return func(bool) []simulate.Controller {
-		return []simulate.Controller{
+	return func(bool) []forecast.Controller {
+		return []forecast.Controller{
 			first, stepperOf(kubeadmcontrolplane.Controller()), stepperOf(machinedeployment.Controller()), stepperOf(machineset.Controller()),
 			stepperOf(machine.Controller()), stepperOf(machinehealthcheck.Controller()), stepperOf(kubeadmconfig.Controller()),
 		}
 	}
 }
 
-func stepperOf[Snapshot, Status any](c engine.Controller[Snapshot, Status]) simulate.Controller {
+func stepperOf[Snapshot, Status any](c engine.Controller[Snapshot, Status]) forecast.Controller {
 	return func(options engine.StepperOptions) *engine.Stepper { return engine.NewStepper(options, c) }
 }
 

@@ -15,10 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/data/store"
+	volumedata "github.com/slipway-project/slipway/internal/data/volumes"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
-	"github.com/slipway-project/slipway/internal/volumedata"
 )
 
 const (

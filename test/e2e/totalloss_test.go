@@ -18,7 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/data/store"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"

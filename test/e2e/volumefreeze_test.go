@@ -18,7 +18,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/data/store"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/test/debianimage"
 	"github.com/slipway-project/slipway/test/long"

@@ -14,8 +14,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -104,7 +104,7 @@ func TestScenarios(t *testing.T) {
 func TestClusterThatDoesNotSettle(t *testing.T) {
 	shipped, kind := setUp(t, "main")
 	r := *shipped
-	r.Settled, r.Controllers = &sync.Map{}, func(bool) []simulate.Controller { return nil }
+	r.Settled, r.Controllers = &sync.Map{}, func(bool) []forecast.Controller { return nil }
 	result := r.RunScenario(kind, 1, core.Scenario{Start: core.Small}, false)
 	if !result.Violates(core.InvariantConvergence) || !strings.Contains(result.Violation.Message, "without any fault") {
 		t.Error(result)
@@ -113,7 +113,7 @@ func TestClusterThatDoesNotSettle(t *testing.T) {
 
 // A faulty controller is detected, and shrinking finds the single step that triggers the fault.
 func TestDefectIsFound(t *testing.T) {
-	defective := func(next bool) []simulate.Controller {
+	defective := func(next bool) []forecast.Controller {
 		c := machineset.Controller()
 		planned := c.Plan
 		c.Invariants = nil

@@ -19,7 +19,7 @@ func TestWireGuard(t *testing.T) {
 	}
 	tests := filepath.Join(t.TempDir(), "network.test")
 	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-c", "-o", tests, ".")
-	build.Dir, build.Env = "../../internal/nodeimage/network", append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64")
+	build.Dir, build.Env = "../../internal/podnetwork", append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64")
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("compile the agent's tests: %v\n%s", err, output)
 	}

@@ -86,7 +86,7 @@ try {
     await measure(page);
     await page.close();
   }
-  record("script, compressed with gzip", gzipSync(readFileSync(join(root, "internal/page/assets/page.js"))).length / 1000, "KB", 300);
+  record("script, compressed with gzip", gzipSync(readFileSync(join(root, "internal/webui/assets/page.js"))).length / 1000, "KB", 300);
   console.log(table());
 } finally {
   await Promise.all([browser.close(), m.remove()]);

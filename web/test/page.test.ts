@@ -116,7 +116,7 @@ test("the first look shows how to start, and the link works once", async () => {
   const other = await open(server.link);
   await other.getByText("This browser has no access").waitFor();
   await other.close();
-  assert.ok(gzipSync(readFileSync(join(root, "internal/page/assets/page.js"))).length < 300_000);
+  assert.ok(gzipSync(readFileSync(join(root, "internal/webui/assets/page.js"))).length < 300_000);
 
   await m.slipway(`create cluster plain --provider memory --worker-machine-count 1 --kubernetes-version ${from}`);
   await line(page, "default/plain").getByText("Ready", { exact: true }).waitFor();

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // recordFixed writes the values with which the nodes run; nil if the Cluster has them, or if they are unknown.

@@ -33,7 +33,7 @@ import (
 func (e testEnv) startReplicas() (stop func()) {
 	dir, secret, token := e.TempDir(), &corev1.Secret{}, &authenticationv1.TokenRequest{}
 	build := exec.CommandContext(e.Context(), "go", "build", "-o", filepath.Join(dir, "program"), ".")
-	build.Dir, build.Env = "../../nodeimage/network", append(os.Environ(), "GOWORK=off")
+	build.Dir, build.Env = "../../podnetwork", append(os.Environ(), "GOWORK=off")
 	if output, err := build.CombinedOutput(); err != nil {
 		e.Fatalf("%v: %s", err, output)
 	}

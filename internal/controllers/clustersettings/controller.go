@@ -27,8 +27,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // Controller returns the controller of the waves.

@@ -19,10 +19,10 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // Snapshot is the input of Plan.

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 var hostKind, hostClusterKind = hostsv1.GroupVersion.WithKind(hostsv1.HostKind).GroupKind(), hostsv1.GroupVersion.WithKind(hostsv1.HostClusterKind).GroupKind()

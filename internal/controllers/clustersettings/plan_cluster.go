@@ -25,8 +25,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 const clusterController = "cluster-settings"

@@ -27,7 +27,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // fleet has three running Clusters with metrics. The simulator's tests run both controllers with the others.

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 func status(s Snapshot, p progress, outcome plan.Outcome) configv1.ClusterSettingsStatus {

@@ -22,9 +22,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // Snapshot is the input of Plan.

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 

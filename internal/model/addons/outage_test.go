@@ -63,7 +63,7 @@ func TestOutages(t *testing.T) {
 
 // The agent is a module of its own.
 func TestAgentHasTheSameReports(t *testing.T) {
-	source, err := os.ReadFile("../../nodeimage/network/checks.go")
+	source, err := os.ReadFile("../../podnetwork/checks.go")
 	if want := fmt.Sprintf("%q, %q, %q", ServicesFail, DNSFails, PodsCutOff); !strings.Contains(string(source), want) {
 		t.Errorf("it lacks %s: %v", want, err)
 	}

@@ -66,7 +66,7 @@ func TestUnpackedSourcesAreReadable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{"../..", "..", ".", "network", "network/go.mod"} {
+	for _, path := range []string{"../..", "..", ".", "podnetwork", "podnetwork/go.mod"} {
 		info, err := os.Stat(filepath.Join(dir, path))
 		if err != nil || info.Mode().Perm()&0o444 != 0o444 || info.IsDir() && info.Mode().Perm()&0o111 != 0o111 {
 			t.Errorf("%s: mode %v, %v", path, info.Mode(), err)

@@ -227,18 +227,26 @@ func imageStorePart(source string) Part {
 }
 
 func networkPart(source string) Part {
-	module := filepath.Join(source, "network")
+	module := NetworkModule(source)
 	return Part{Name: "network", sources: []string{module}, Programs: []gobuild.Program{{Output: NetworkProgram, Module: module, Packages: []string{"."}}}}
 }
 
 func HostAgentPart(source string) Part {
-	// The module is among the others in the unpacked sources, and next to their folder in a checkout.
-	module := filepath.Join(source, "nodeagent")
-	if _, err := os.Stat(module); err != nil {
-		module = filepath.Join(source, "..", "nodeagent")
-	}
+	module := agentModule(source, "nodeagent")
 	return Part{Name: "host", sources: []string{module},
 		Programs: []gobuild.Program{{Output: HostAgentProgram, Module: module, Alone: true, Packages: []string{"."}}}}
+}
+
+// NetworkModule returns the folder with the sources of the Pod network's agent.
+func NetworkModule(source string) string { return agentModule(source, "podnetwork") }
+
+// agentModule finds the module of an agent. It is among the others in the unpacked sources, and next to their folder in a checkout.
+func agentModule(source, name string) string {
+	unpacked := filepath.Join(source, name)
+	if _, err := os.Stat(unpacked); err == nil {
+		return unpacked
+	}
+	return filepath.Join(source, "..", name)
 }
 
 // archivedIn returns the paths of programs in a folder of an archive.

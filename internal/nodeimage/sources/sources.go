@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sources contains the source files of the Go modules in nodeimage and of nodeagent, so that the program can build
+// Package sources contains the source files of the Go modules in nodeimage, nodeagent and podnetwork, so that the program can build
 // images without a checkout. Go embeds no files of other modules; "go test ./internal/nodeimage/sources -update"
 // copies them to an archive.
 package sources

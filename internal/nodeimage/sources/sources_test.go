@@ -55,7 +55,7 @@ func pack(t *testing.T, dir string, others ...string) []byte {
 
 // TestArchive compares the archive in the program with the modules.
 func TestArchive(t *testing.T) {
-	packed := pack(t, "..", "../../nodeagent/alone.mod")
+	packed := pack(t, "..", "../../nodeagent/alone.mod", "../../podnetwork/go.mod")
 	if *update {
 		if err := os.WriteFile("sources.txtar", packed, 0o644); err != nil {
 			t.Fatal(err)

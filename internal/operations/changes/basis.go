@@ -20,11 +20,11 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // basis is the reader of a forecast. It records the objects that the forecast copies, and leaves out unaffected clusters.
@@ -142,7 +142,7 @@ func (b *basis) dependsOn(kind string) bool {
 // check fails if a recorded list differs now.
 func (b *basis) check(ctx context.Context) error {
 	if len(b.classes) > 0 {
-		users, err := simulate.ClustersOfClasses(ctx, b.Reader, b.classes)
+		users, err := forecast.ClustersOfClasses(ctx, b.Reader, b.classes)
 		if err != nil || slices.ContainsFunc(users, func(key client.ObjectKey) bool { return !slices.Contains(b.users, key.String()) }) {
 			return cmp.Or(err, outdated("the list of the class's Clusters"))
 		}

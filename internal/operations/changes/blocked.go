@@ -6,31 +6,31 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // NeedsPerson reports whether an outcome remains until somebody changes an object.
 func NeedsPerson(outcome string) bool { return outcome == string(plan.Blocked) || outcome == "Failed" }
 
 // BlockedObjects returns the objects at which a change would stop.
-func BlockedObjects(forecast simulate.Forecast) []string {
+func BlockedObjects(predicted forecast.Forecast) []string {
 	var objects []string
-	for _, pending := range forecast.Pending {
+	for _, pending := range predicted.Pending {
 		if NeedsPerson(pending.Outcome) {
 			objects = append(objects, pending.Object)
 		}
 	}
-	for _, chart := range forecast.Charts {
+	for _, chart := range predicted.Charts {
 		if chart.Stopped != "" {
 			objects = append(objects, "HelmChartProxy "+chart.Chart)
 		}
 	}
-	mistakes := forecast.Mistakes
-	if forecast.Classes != nil {
-		mistakes = forecast.Classes.Mistakes
-		for _, effect := range forecast.Classes.Effects {
-			if effect.Refused != "" || slices.Contains(forecast.Classes.Held, effect.Cluster) {
+	mistakes := predicted.Mistakes
+	if predicted.Classes != nil {
+		mistakes = predicted.Classes.Mistakes
+		for _, effect := range predicted.Classes.Effects {
+			if effect.Refused != "" || slices.Contains(predicted.Classes.Held, effect.Cluster) {
 				objects = append(objects, "Cluster "+effect.Cluster)
 			}
 		}

@@ -16,12 +16,12 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -60,12 +60,12 @@ func (p *Proposal) AwaitCharts(ctx context.Context, deadline time.Time, report f
 
 // AwaitChart is AwaitCharts for all releases of a chart as it is.
 func (p Planner) AwaitChart(ctx context.Context, key client.ObjectKey, deadline time.Time, report func(string)) error {
-	proposal := Proposal{planner: p, Forecast: simulate.Forecast{Charts: []simulate.ChartForecast{{Chart: key.String(), Written: true}}}}
+	proposal := Proposal{planner: p, Forecast: forecast.Forecast{Charts: []forecast.ChartForecast{{Chart: key.String(), Written: true}}}}
 	return proposal.AwaitCharts(ctx, deadline, report)
 }
 
 // chartState looks at the releases too: after an edit of a Secret or a Cluster, nothing shows whether the chart's conditions are current.
-func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned simulate.ChartForecast) (pending string, failed bool) {
+func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned forecast.ChartForecast) (pending string, failed bool) {
 	chart, clusters, releases, here := &helmv1.HelmChartProxy{}, &clusterv1.ClusterList{}, &helmv1.HelmReleaseProxyList{}, client.InNamespace(key.Namespace)
 	err := errors.Join(p.Client.Get(ctx, key, chart), p.Client.List(ctx, clusters, here),
 		p.Client.List(ctx, releases, here, client.MatchingLabels{helmv1.HelmChartProxyLabel: key.Name}))
@@ -88,7 +88,7 @@ func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned s
 	var open []string
 	for i := range clusters.Items {
 		cluster := &clusters.Items[i]
-		changes := slices.ContainsFunc(planned.Effects, func(effect simulate.ReleaseEffect) bool { return slices.Contains(effect.Clusters, cluster.Name) })
+		changes := slices.ContainsFunc(planned.Effects, func(effect forecast.ReleaseEffect) bool { return slices.Contains(effect.Clusters, cluster.Name) })
 		switch release := byCluster[cluster.Name]; {
 		case !planned.Written && !changes, cluster.DeletionTimestamp != nil:
 		case release != nil && charts.Failed(release) && (corrected || unread == nil && !charts.Once(release) && release.Spec.ContentDigest != content.Digest):

@@ -14,8 +14,8 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 const awaitedChart = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: a}}
@@ -57,7 +57,7 @@ func TestAwaitCharts(t *testing.T) {
 				store.Load(write.Object)
 			}
 			proposal, deadline := Proposal{planner: Planner{Client: store, Now: time.Now}}, time.Now().Add(time.Minute)
-			proposal.Forecast.Charts = []simulate.ChartForecast{{Chart: "default/db", Written: true}}
+			proposal.Forecast.Charts = []forecast.ChartForecast{{Chart: "default/db", Written: true}}
 			err = proposal.AwaitCharts(t.Context(), deadline, func(string) {})
 			if !strings.Contains(fmt.Sprint(err), test.want) || time.Now().Before(deadline) != test.early {
 				t.Errorf("%+v: got %v, %s before the deadline", test, err, time.Until(deadline))

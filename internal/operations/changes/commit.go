@@ -17,10 +17,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/appliers"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes/gitops"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -47,7 +47,7 @@ func (p Planner) identify(object *unstructured.Unstructured) identity {
 
 // PlanCommit forecasts the step of a GitOps tool from the objects of base to the written ones. It returns no proposal, because only
 // such a tool carries it out.
-func (p Planner) PlanCommit(ctx context.Context, base, writes []Write, notes ...string) (simulate.Forecast, error) {
+func (p Planner) PlanCommit(ctx context.Context, base, writes []Write, notes ...string) (forecast.Forecast, error) {
 	p.Client = gitops.WithWarnings(p.Client, func(string) {}) // the files are the tool's own source
 	p.ForceConflicts, p.TakeFromCommands, p.ofTool = true, false, true
 	writes, notes = slices.Clone(writes), append(slices.Clip(notes), commitAssumption)
@@ -68,7 +68,7 @@ func (p Planner) PlanCommit(ctx context.Context, base, writes []Write, notes ...
 		seen[id] = true
 		deletion, note, err := p.planDeletion(ctx, id)
 		if err != nil {
-			return simulate.Forecast{}, fmt.Errorf("%s: %w", old.Position, err)
+			return forecast.Forecast{}, fmt.Errorf("%s: %w", old.Position, err)
 		}
 		if note != "" {
 			notes = append(notes, note)
@@ -84,14 +84,14 @@ func (p Planner) PlanCommit(ctx context.Context, base, writes []Write, notes ...
 	}
 	proposal, err := p.Plan(ctx, writes, notes...)
 	if err != nil {
-		return simulate.Forecast{}, err
+		return forecast.Forecast{}, err
 	}
 	proposal.Forecast.Warnings = append(warnings, proposal.Forecast.Warnings...)
 	return proposal.Forecast, nil
 }
 
 // planDeletion returns nil and a note for an object that no tool would delete. It reads only metadata, because the object may be a Secret.
-func (p Planner) planDeletion(ctx context.Context, id identity) (_ *simulate.Deletion, note string, _ error) {
+func (p Planner) planDeletion(ctx context.Context, id identity) (_ *forecast.Deletion, note string, _ error) {
 	live := &metav1.PartialObjectMetadata{}
 	mapping, err := p.Client.RESTMapper().RESTMapping(id.kind)
 	if err == nil {
@@ -110,7 +110,7 @@ func (p Planner) planDeletion(ctx context.Context, id identity) (_ *simulate.Del
 	if err != nil {
 		return nil, "", fmt.Errorf("read %s: %w", id, err)
 	}
-	deletion := &simulate.Deletion{Object: &unstructured.Unstructured{Object: map[string]any{"metadata": metadata}}}
+	deletion := &forecast.Deletion{Object: &unstructured.Unstructured{Object: map[string]any{"metadata": metadata}}}
 	deletion.Object.SetGroupVersionKind(mapping.GroupVersionKind)
 	// The tool has rights of its own, and the same commit may lift a protection.
 	switch err := p.Client.Delete(ctx, deletion.Object.DeepCopy(), client.DryRunAll); {

@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 func TestFilesTakeFieldsOnlyFromCommands(t *testing.T) {
@@ -141,14 +141,14 @@ func TestRefusedVersions(t *testing.T) {
 	at := func(version string) *unstructured.Unstructured {
 		return &unstructured.Unstructured{Object: map[string]any{"kind": "KubeadmControlPlane", "spec": map[string]any{"version": version, "clusterName": "demo"}}}
 	}
-	proposal := Proposal{results: []simulate.DryRunResult{{Before: at("v1.36.1"), After: at("v1.37.1")}}}
+	proposal := Proposal{results: []forecast.DryRunResult{{Before: at("v1.36.1"), After: at("v1.37.1")}}}
 	err := proposal.checkVersions(func(client.ObjectKey) (clustertree.Tree, error) {
 		return clustertree.Tree{Cluster: &clusterv1.Cluster{}, ControlPlane: &contract.Object{Unstructured: at("v1.36.1")}}, nil
 	})
 	if !strings.Contains(fmt.Sprint(err), "wait until it is Available") {
 		t.Errorf("got %v", err)
 	}
-	proposal.Forecast.Hosts = []simulate.Host{{Version: "v1.37.1", Object: &unstructured.Unstructured{Object: map[string]any{
+	proposal.Forecast.Hosts = []forecast.Host{{Version: "v1.37.1", Object: &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "DockerMachine",
 		"spec": map[string]any{"clusterName": "demo", "customImage": "slipway/node:v1.36.1"},
 	}}}}
@@ -170,7 +170,7 @@ func TestWorkerDowngrade(t *testing.T) {
 		pool, machine := clusterv1.MachinePool{}, clusterv1.Machine{}
 		pool.UID, machine.OwnerReferences = "pool", []metav1.OwnerReference{{UID: "pool", Controller: new(true)}}
 		machine.Spec.Version, machine.Status.NodeRef.Name = test.version, test.node
-		proposal := Proposal{results: []simulate.DryRunResult{{Before: at("v1.37.1"), After: at("v1.36.1")}}}
+		proposal := Proposal{results: []forecast.DryRunResult{{Before: at("v1.37.1"), After: at("v1.36.1")}}}
 		err := proposal.checkVersions(func(client.ObjectKey) (clustertree.Tree, error) {
 			return clustertree.Tree{MachinePools: []clusterv1.MachinePool{pool}, Machines: []clusterv1.Machine{machine}}, nil
 		})

@@ -19,9 +19,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -49,7 +49,7 @@ func newFixture(t *testing.T) fixture {
 	}
 	f := fixture{t, Planner{
 		Client: c, Namespace: servers.Namespace(t, c), Now: time.Now, FieldManager: DefaultManager, TakeFromCommands: true,
-		Controllers: func() []simulate.Controller { return nil }, CheckImages: func(context.Context, *simulate.Forecast) {},
+		Controllers: func() []forecast.Controller { return nil }, CheckImages: func(context.Context, *forecast.Forecast) {},
 	}}
 	f.as("slipway-cli").apply(demoCluster, "demo: new")
 	return f

@@ -15,11 +15,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/changes/hazards"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // UpgradeWarnings asks workload clusters for the hazards of upgrades to the given versions.
@@ -49,7 +49,7 @@ func (p Planner) UpgradeWarnings(ctx context.Context, targets map[client.ObjectK
 var versionFields = [][]string{{"spec", "topology", "version"}, {"spec", "version"}, {"spec", "template", "spec", "version"}}
 
 // upgradeTargets returns the latest version to which the writes take a part of each cluster.
-func upgradeTargets(results []simulate.DryRunResult) map[client.ObjectKey]string {
+func upgradeTargets(results []forecast.DryRunResult) map[client.ObjectKey]string {
 	targets := map[client.ObjectKey]string{}
 	for _, result := range results {
 		if result.Before == nil {
@@ -88,7 +88,7 @@ func clusterOf(object *unstructured.Unstructured) string {
 func (p Planner) SettingLosses(ctx context.Context, before, after client.Object) []string {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
-	return simulate.SettingLosses(ctx, func() engine.Workloads {
+	return forecast.SettingLosses(ctx, func() engine.Workloads {
 		p.only = client.ObjectKeyFromObject(after)
 		workloads, _ := p.ConnectWorkloads(ctx, map[string]bool{p.only.Namespace: true}) // the result says that the Services were not read
 		return workloads

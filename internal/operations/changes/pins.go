@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // asCluster returns an empty Cluster for an object of another kind.
@@ -27,7 +27,7 @@ func asCluster(object *unstructured.Unstructured) *clusterv1.Cluster {
 }
 
 // checkPins refuses a change of versions that the controller would not follow.
-func checkPins(result simulate.DryRunResult, readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
+func checkPins(result forecast.DryRunResult, readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
 	before, after := asCluster(result.Before), asCluster(result.After)
 	if pins := topology.Pins(after); len(pins) == 0 || slices.Equal(pins, topology.Pins(before)) && before.Spec.Topology.Version == after.Spec.Topology.Version {
 		return nil

@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 func TestChangedPins(t *testing.T) {
@@ -32,8 +32,8 @@ func TestChangedPins(t *testing.T) {
 		return clustertree.Tree{MachinePools: []clusterv1.MachinePool{pool}}, nil
 	}
 	for pin, want := range map[string]string{"v1.36.3": "map[] <nil>", "v1.37.1": "map[team/a:v1.37.1] <nil>", "v1.36.2": "cannot be downgraded"} {
-		result := simulate.DryRunResult{Before: cluster("v1.36.3"), After: cluster(pin)}
-		if got := fmt.Sprint(upgradeTargets([]simulate.DryRunResult{result}), checkPins(result, readTree)); !strings.Contains(got, want) {
+		result := forecast.DryRunResult{Before: cluster("v1.36.3"), After: cluster(pin)}
+		if got := fmt.Sprint(upgradeTargets([]forecast.DryRunResult{result}), checkPins(result, readTree)); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", pin, got, want)
 		}
 	}

@@ -19,12 +19,12 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -39,8 +39,8 @@ type Planner struct {
 	Client client.Client
 	// Namespace is for objects without one.
 	Namespace   string
-	Controllers func() []simulate.Controller
-	Charts      simulate.ChartTools
+	Controllers func() []forecast.Controller
+	Charts      forecast.ChartTools
 	// Connect connects to workload clusters until the context ends; may be nil.
 	Connect func(context.Context, client.Reader) engine.Workloads
 	// Extensions calls the hooks without effects; may be nil.
@@ -48,7 +48,7 @@ type Planner struct {
 	// Index saves a plan for one cluster from listing its namespace. Only PlanEdit requires it.
 	Index Index
 	// CheckImages adds the images and bundles that new machines would wait for.
-	CheckImages func(context.Context, *simulate.Forecast)
+	CheckImages func(context.Context, *forecast.Forecast)
 	Now         func() time.Time
 	// FieldManager and ForceConflicts are as for kubectl apply --server-side.
 	FieldManager   string
@@ -57,7 +57,7 @@ type Planner struct {
 	TakeFromCommands, PruneFields bool
 	// Narrow leaves the other clusters of a namespace out of a plan that affects only one.
 	Narrow bool
-	// Details, ShowValues and Timeout are as in simulate.ForecastOptions.
+	// Details, ShowValues and Timeout are as in forecast.ForecastOptions.
 	Details, ShowValues bool
 	Timeout             time.Duration
 
@@ -69,7 +69,7 @@ type Planner struct {
 	withoutWarnings bool
 	// ofTool is true for the commit of a GitOps tool, which also has deletions.
 	ofTool    bool
-	deletions []simulate.Deletion
+	deletions []forecast.Deletion
 }
 
 // Validate returns a proposal without a simulation. It depends only on the written objects.
@@ -79,7 +79,7 @@ func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error
 	}
 	first := slices.DeleteFunc(slices.Clone(writes), func(w Write) bool { return !isNamespace(w) })
 	proposal := &Proposal{planner: p, writes: append(first, slices.DeleteFunc(slices.Clone(writes), isNamespace)...), basis: &basis{}}
-	forecast, newNamespaces := &proposal.Forecast, map[string]bool{}
+	predicted, newNamespaces := &proposal.Forecast, map[string]bool{}
 	for i := range proposal.writes {
 		var warnings []string
 		w := &proposal.writes[i]
@@ -89,7 +89,7 @@ func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error
 			return nil, err
 		}
 		// A change may be needed to end the deletion. Without one, the user expects the object to stay.
-		if w.before != nil && w.before.GetDeletionTimestamp() != nil && !simulate.Diff(result.Before, result.After).Any() {
+		if w.before != nil && w.before.GetDeletionTimestamp() != nil && !forecast.Diff(result.Before, result.After).Any() {
 			return nil, fmt.Errorf("%s is being deleted, which no apply stops; wait until it is gone and apply it again, or leave it out", w)
 		}
 		warnings = slices.DeleteFunc(warnings, func(text string) bool { return strings.Contains(text, keys.Policy) }) // the forecast has them all
@@ -98,10 +98,10 @@ func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error
 		}
 		// Files with a manager of their own describe only a part of an object.
 		if len(w.kept) > 0 && p.FieldManager == DefaultManager {
-			forecast.Warnings = append(forecast.Warnings, fmt.Sprintf("%s keeps fields that a command has set and the file lacks: %s. "+
+			predicted.Warnings = append(predicted.Warnings, fmt.Sprintf("%s keeps fields that a command has set and the file lacks: %s. "+
 				"To remove them, add --prune-fields.", w, plan.JoinFirst(w.kept, 5, ", ")))
 		}
-		proposal.results, forecast.Notes = append(proposal.results, result), append(forecast.Notes, w.notes(result, warnings, p.ofTool)...)
+		proposal.results, predicted.Notes = append(proposal.results, result), append(predicted.Notes, w.notes(result, warnings, p.ofTool)...)
 	}
 	return proposal, nil
 }
@@ -118,8 +118,8 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	p.Charts.Route = p.Route
 	reader := &planReader{Reader: p.Client, namespaces: namespaces}
 	proposal.basis = newBasis(reader, p.only, p.Index)
-	question := simulate.ForecastOptions{
-		Source: simulate.Source{Reader: proposal.basis, Extensions: p.Extensions}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
+	question := forecast.ForecastOptions{
+		Source: forecast.Source{Reader: proposal.basis, Extensions: p.Extensions}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
 		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision, ShowValues: p.ShowValues, DryRuns: proposal.results, Charts: p.Charts,
 		Deletions: p.deletions,
 	}
@@ -133,13 +133,13 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if !p.withoutWarnings {
 		hazards = append(hazards, p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))...)
 	}
-	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns, p.deletions...)
+	classes, err := forecast.AffectedClasses(ctx, reader, question.DryRuns, p.deletions...)
 	if err != nil {
 		return nil, err
 	}
-	if _, rebased := simulate.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
+	if _, rebased := forecast.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
 		proposal.basis.ofClasses, proposal.basis.classes = true, classes
-		effects, err := simulate.ForecastClasses(ctx, question, classes)
+		effects, err := forecast.ForecastClasses(ctx, question, classes)
 		for _, effect := range effects.Effects {
 			proposal.basis.users = append(proposal.basis.users, effect.Cluster)
 		}
@@ -159,7 +159,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if question.Source.Workloads, err = p.ConnectWorkloads(connected, namespaces); err != nil {
 		return nil, err
 	}
-	if proposal.Forecast, err = simulate.RunForecast(ctx, question); err != nil {
+	if proposal.Forecast, err = forecast.RunForecast(ctx, question); err != nil {
 		return nil, err
 	}
 	proposal.Forecast.Notes, proposal.Forecast.Warnings = append(notes, proposal.Forecast.Notes...), append(hazards, proposal.Forecast.Warnings...)
@@ -171,7 +171,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 // loosenBasis forgets the objects whose changes need not outdate a plan.
 func (p Planner) loosenBasis(proposal *Proposal) {
 	// Other clusters claim and release Hosts all the time.
-	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host simulate.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
+	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host forecast.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
 		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Kind == hostsv1.HostKind+"List" })
 	}
 	// New templates, classes and Secrets replace no machine, so a busy namespace must not keep a user from adding them.
@@ -179,12 +179,12 @@ func (p Planner) loosenBasis(proposal *Proposal) {
 		clear(proposal.basis.lists)
 	}
 	// A freeze is most urgent while Machines come and go.
-	if !slices.ContainsFunc(proposal.results, func(r simulate.DryRunResult) bool { return !r.IsPolicy() }) {
+	if !slices.ContainsFunc(proposal.results, func(r forecast.DryRunResult) bool { return !r.IsPolicy() }) {
 		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Group != windows.PolicyKind.Group })
 	}
 }
 
-func (w Write) notes(result simulate.DryRunResult, warnings []string, ofTool bool) (notes []string) {
+func (w Write) notes(result forecast.DryRunResult, warnings []string, ofTool bool) (notes []string) {
 	after := result.After
 	if len(warnings) > 0 {
 		notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.",

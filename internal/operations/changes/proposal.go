@@ -13,10 +13,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // ErrOutdated means that objects have changed since a plan read them.
@@ -28,11 +28,11 @@ func outdated(object string) error {
 
 // Proposal is a planned change.
 type Proposal struct {
-	Forecast simulate.Forecast
+	Forecast forecast.Forecast
 
 	planner Planner
 	writes  []Write
-	results []simulate.DryRunResult
+	results []forecast.DryRunResult
 	basis   *basis
 }
 
@@ -110,7 +110,7 @@ func (p *Proposal) unchangedVersion(ctx context.Context, w Write, withMetadata b
 	case live == nil || w.before == nil || versionOf(live) != versionOf(w.before):
 		return "", outdated(w.String())
 	}
-	for _, field := range simulate.Diff(w.before, live).Fields {
+	for _, field := range forecast.Diff(w.before, live).Fields {
 		if withMetadata || !strings.HasPrefix(field.Path, "metadata.") {
 			return "", outdated(w.String())
 		}

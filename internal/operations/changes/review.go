@@ -10,8 +10,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // ErrDeclined means that the user has not approved a plan.
@@ -67,14 +67,14 @@ func (p Planner) PlanAndApply(ctx context.Context, writes []Write, notes []strin
 // keepsChangesSince fails if the writes would undo a change that was made after an earlier plan of the same writes.
 func (p *Proposal) keepsChangesSince(earlier *Proposal) error {
 	for i, result := range p.results {
-		then, own := earlier.results[i].Before, simulate.Diff(result.Before, result.After)
+		then, own := earlier.results[i].Before, forecast.Diff(result.Before, result.After)
 		if !own.Any() || then == nil && result.Before == nil {
 			continue
 		}
 		if then == nil || result.Before == nil || then.GetUID() != result.Before.GetUID() {
 			return outdated(p.writes[i].String())
 		}
-		for _, other := range simulate.Diff(then, result.Before).Fields {
+		for _, other := range forecast.Diff(then, result.Before).Fields {
 			for _, field := range own.Fields {
 				if strings.HasPrefix(field.Path, other.Path) || strings.HasPrefix(other.Path, field.Path) {
 					return outdated(p.writes[i].String())

@@ -13,10 +13,10 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/forecast"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // ForCluster returns a planner for a command that changes one cluster.
@@ -38,12 +38,12 @@ func (p Planner) narrowed(ctx context.Context, proposal *Proposal) Planner {
 	return p.ForCluster(cluster)
 }
 
-func mayAffectOthers(result simulate.DryRunResult) bool {
+func mayAffectOthers(result forecast.DryRunResult) bool {
 	object := result.After
 	if object.GetKind() == helmv1.HelmChartProxyKind || result.IsPolicy() {
 		return true // also without a change, its plan has the remaining waves
 	}
-	if !simulate.Diff(result.Before, object).Any() {
+	if !forecast.Diff(result.Before, object).Any() {
 		return false
 	}
 	if object.GetKind() == settings.Kind.Kind && (clusterOf(object) == "" || result.Before != nil && clusterOf(result.Before) != clusterOf(object)) {
@@ -74,18 +74,18 @@ func (p *Proposal) Clusters() (clusters []client.ObjectKey) {
 
 // Creates reports whether a Cluster is new.
 func (p *Proposal) Creates(cluster client.ObjectKey) bool {
-	return slices.ContainsFunc(p.results, func(r simulate.DryRunResult) bool {
+	return slices.ContainsFunc(p.results, func(r forecast.DryRunResult) bool {
 		return r.Before == nil && r.After.GetKind() == clusterv1.ClusterKind && client.ObjectKeyFromObject(r.After) == cluster
 	})
 }
 
 // NewHosts returns the planned hosts of the Clusters. The forecast can also have hosts for which other clusters wait.
-func (p *Proposal) NewHosts() []simulate.Host {
-	if slices.ContainsFunc(p.results, simulate.DryRunResult.IsPolicy) { // its patch versions need their images before the window
+func (p *Proposal) NewHosts() []forecast.Host {
+	if slices.ContainsFunc(p.results, forecast.DryRunResult.IsPolicy) { // its patch versions need their images before the window
 		return p.Forecast.Hosts
 	}
 	clusters := p.Clusters()
-	return slices.DeleteFunc(slices.Clone(p.Forecast.Hosts), func(host simulate.Host) bool {
+	return slices.DeleteFunc(slices.Clone(p.Forecast.Hosts), func(host forecast.Host) bool {
 		return !slices.Contains(clusters, client.ObjectKey{Namespace: host.Machine.Namespace, Name: host.Object.GetLabels()[clusterv1.ClusterNameLabel]})
 	})
 }

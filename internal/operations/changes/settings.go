@@ -14,11 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -72,11 +72,11 @@ func (p Planner) settingsState(ctx context.Context, key client.ObjectKey) (pendi
 }
 
 // missingSecrets names the registries' Secrets that neither exist nor are in the files. Without one, new machines do not start.
-func (p Planner) missingSecrets(ctx context.Context, results []simulate.DryRunResult) (warnings []string) {
+func (p Planner) missingSecrets(ctx context.Context, results []forecast.DryRunResult) (warnings []string) {
 	for _, result := range results {
 		name, _, _ := unstructured.NestedString(result.After.Object, "spec", "registries", "secretName")
 		key := client.ObjectKey{Namespace: result.After.GetNamespace(), Name: name}
-		if name == "" || result.After.GroupVersionKind() != settings.Kind || slices.ContainsFunc(results, func(other simulate.DryRunResult) bool {
+		if name == "" || result.After.GroupVersionKind() != settings.Kind || slices.ContainsFunc(results, func(other forecast.DryRunResult) bool {
 			return other.After.GetKind() == "Secret" && client.ObjectKeyFromObject(other.After) == key
 		}) {
 			continue

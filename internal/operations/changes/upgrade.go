@@ -11,17 +11,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // ForecastUpgrade returns the effects of the edits of one cluster, written at once.
-func (p Planner) ForecastUpgrade(ctx context.Context, cluster *clusterv1.Cluster, edits upgrade.Plan) (simulate.Forecast, error) {
+func (p Planner) ForecastUpgrade(ctx context.Context, cluster *clusterv1.Cluster, edits upgrade.Plan) (forecast.Forecast, error) {
 	// A manager without fields removes none.
 	p.only, p.FieldManager, p.ForceConflicts = client.ObjectKeyFromObject(cluster), "slipway-forecast", true
 	p.keepRevision = cluster.Annotations[topology.RevisionAnnotation] != ""
@@ -32,7 +32,7 @@ func (p Planner) ForecastUpgrade(ctx context.Context, cluster *clusterv1.Cluster
 	}
 	proposal, err := p.Plan(ctx, writes)
 	if err != nil {
-		return simulate.Forecast{}, err
+		return forecast.Forecast{}, err
 	}
 	return proposal.Forecast, nil
 }
@@ -63,7 +63,7 @@ func (p *Proposal) checkVersions(readTree func(client.ObjectKey) (clustertree.Tr
 }
 
 // checkWorkerVersion refuses a downgrade. A file may take back a version with which no Node has joined, such as a mistyped one.
-func checkWorkerVersion(result simulate.DryRunResult, readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
+func checkWorkerVersion(result forecast.DryRunResult, readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
 	workers := result.Before
 	from, _, _ := unstructured.NestedString(workers.Object, "spec", "template", "spec", "version")
 	to, _, _ := unstructured.NestedString(result.After.Object, "spec", "template", "spec", "version")

@@ -11,12 +11,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/conversion"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // inStoredVersion converts the result of a dry run in v1beta1, because the controllers read v1beta2.
-func inStoredVersion(result simulate.DryRunResult) (simulate.DryRunResult, error) {
+func inStoredVersion(result forecast.DryRunResult) (forecast.DryRunResult, error) {
 	kind := result.After.GroupVersionKind()
 	if kind.Version != conversion.Old {
 		return result, nil

@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -53,7 +53,7 @@ func Patch(object clustertree.Object, spec map[string]any) Write {
 func (w Write) String() string { return w.Object.GetKind() + " " + w.Object.GetName() }
 
 // DryRun completes a write, and lets the server carry it out without storing the result.
-func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResult, err error) {
+func (p Planner) DryRun(ctx context.Context, w *Write) (none forecast.DryRunResult, err error) {
 	w.Object = w.Object.DeepCopy()
 	kind := w.Object.GroupVersionKind()
 	mapping, err := p.Client.RESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
@@ -87,7 +87,7 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResu
 	if err == nil && p.TakeFromCommands && w.edited == nil && w.before != nil {
 		after, err = p.pruneFields(ctx, w, after)
 	}
-	if stale && !p.ForceConflicts && (apierrors.IsConflict(err) || err == nil && simulate.Diff(w.before, after).Any()) {
+	if stale && !p.ForceConflicts && (apierrors.IsConflict(err) || err == nil && forecast.Diff(w.before, after).Any()) {
 		return none, fmt.Errorf("%s: %s has changed or was deleted since the file was saved from it; get it again and repeat your edit, "+
 			"or overwrite it with: --force-conflicts", w.Position, w)
 	}
@@ -102,7 +102,7 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResu
 	if err != nil {
 		return none, fmt.Errorf("%s: %w", w.Position, w.withoutSecrets(err))
 	}
-	return inStoredVersion(simulate.DryRunResult{Before: w.before.DeepCopy(), After: after})
+	return inStoredVersion(forecast.DryRunResult{Before: w.before.DeepCopy(), After: after})
 }
 
 // try sends a dry run. The server validates nothing in a namespace that does not exist yet, so one that every cluster has replaces that.

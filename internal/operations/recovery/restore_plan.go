@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -70,8 +70,8 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	case !hasPolicy && known:
 		p.Notes = append(p.Notes, "No VolumePolicy has backups. If there was one, first restore a backup of the management cluster that has it.")
 	}
-	p.assign(localvolumes.Newest(backups))
-	for _, split := range (localvolumes.Tasks{Cluster: cluster}).Splits(backups, p.groups, "") {
+	p.assign(volumeops.Newest(backups))
+	for _, split := range (volumeops.Tasks{Cluster: cluster}).Splits(backups, p.groups, "") {
 		p.Notes = append(p.Notes, split+".")
 	}
 	key := client.ObjectKey{Namespace: cluster.Namespace, Name: volumetasks.KeyName(cluster.Name)}
@@ -100,7 +100,7 @@ func (p *Plan) assign(groups [][]volumetasks.Backup) {
 		}
 	}
 	p.groups = onlyClaims(groups, func(claim string) bool { return !stays[claim] })
-	for _, claim := range localvolumes.Claims(slices.Concat(p.groups...)) {
+	for _, claim := range volumeops.Claims(slices.Concat(p.groups...)) {
 		delete(lost, claim)
 	}
 	p.unsaved = slices.Sorted(maps.Keys(lost))
@@ -124,7 +124,7 @@ func (p Plan) Parts(now time.Time) [][]string {
 		rows = append(rows, []string{"etcd", "-", "the surviving member with the highest revision"})
 	}
 	for _, group := range p.groups {
-		add(strings.Join(localvolumes.Claims(group), ", "), "volume backup", group[0].Time)
+		add(strings.Join(volumeops.Claims(group), ", "), "volume backup", group[0].Time)
 	}
 	for _, claim := range p.unsaved {
 		rows = append(rows, []string{claim, "-", "LOST: it has no backup"})

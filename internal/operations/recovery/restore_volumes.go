@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -30,7 +30,7 @@ func volumeBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Clus
 	if meta.IsNoMatchError(err) || err == nil && !slices.ContainsFunc(policies.Items, func(p storagev1.VolumePolicy) bool { return p.Spec.Backups != nil }) {
 		return nil, false, nil
 	}
-	list, err := localvolumes.Backups(ctx, c, nil, client.ObjectKeyFromObject(cluster))
+	list, err := volumeops.Backups(ctx, c, nil, client.ObjectKeyFromObject(cluster))
 	if err != nil {
 		return nil, true, fmt.Errorf("list the backups of its volumes: %w; run the command on a machine that reaches their store", err)
 	}
@@ -48,7 +48,7 @@ func onlyClaims(groups [][]volumetasks.Backup, wanted func(claim string) bool) (
 
 // RestoreVolumes brings back the claims whose disks a finished restore of etcd has given up, and does nothing before its end. It overwrites
 // no data, so it can be repeated. report gets a sentence without its period for each result.
-func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, connect Connect, report func(string)) error {
+func RestoreVolumes(ctx context.Context, tasks volumeops.Tasks, connect Connect, report func(string)) error {
 	cluster := &clusterv1.Cluster{}
 	if err := tasks.Client.Get(ctx, client.ObjectKeyFromObject(tasks.Cluster), cluster); err != nil {
 		return err
@@ -66,8 +66,8 @@ func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, connect Conne
 	if states := readStates(ctx, tasks, connect); states != nil { // the user may have deleted some since
 		claims = slices.DeleteFunc(claims, func(claim string) bool { return states[claim] == "" })
 	}
-	groups := onlyClaims(localvolumes.Newest(list), func(claim string) bool { return slices.Contains(claims, claim) })
-	saved := localvolumes.Claims(slices.Concat(groups...))
+	groups := onlyClaims(volumeops.Newest(list), func(claim string) bool { return slices.Contains(claims, claim) })
+	saved := volumeops.Claims(slices.Concat(groups...))
 	if len(groups) > 0 {
 		err = tasks.RestoreAll(ctx, groups, storagev1.RestoreOptions{IfMissing: true}, report)
 	}
@@ -91,7 +91,7 @@ func RestoreVolumes(ctx context.Context, tasks localvolumes.Tasks, connect Conne
 type Connect func(context.Context) (client.Reader, error)
 
 // readStates returns nil if this machine cannot read the claims, which the tasks do not need.
-func readStates(ctx context.Context, tasks localvolumes.Tasks, connect Connect) (states map[string]localvolumes.State) {
+func readStates(ctx context.Context, tasks volumeops.Tasks, connect Connect) (states map[string]volumeops.State) {
 	ctx, disconnect := context.WithTimeout(ctx, 30*time.Second)
 	defer disconnect()
 	if workload, err := connect(ctx); err == nil {
@@ -101,7 +101,7 @@ func readStates(ctx context.Context, tasks localvolumes.Tasks, connect Connect) 
 }
 
 // unsavedNotes advises a deletion only where it loses nothing. A data disk can survive its host, and a user can create a claim again.
-func unsavedNotes(cluster *clusterv1.Cluster, claims []string, states map[string]localvolumes.State) (notes []string) {
+func unsavedNotes(cluster *clusterv1.Cluster, claims []string, states map[string]volumeops.State) (notes []string) {
 	var lost, others []string
 	for _, claim := range claims {
 		if states[claim].IsLost() {

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 )
 
 func TestOnlyLostClaimsAreToBeDeleted(t *testing.T) {
-	notes := unsavedNotes(&clusterv1.Cluster{}, strings.Fields("a b c d e f"), map[string]localvolumes.State{
-		"a": localvolumes.NoFolder, "b": localvolumes.HasData, "c": localvolumes.NoMachine, "d": localvolumes.Unreachable, "e": localvolumes.NoVolume,
+	notes := unsavedNotes(&clusterv1.Cluster{}, strings.Fields("a b c d e f"), map[string]volumeops.State{
+		"a": volumeops.NoFolder, "b": volumeops.HasData, "c": volumeops.NoMachine, "d": volumeops.Unreachable, "e": volumeops.NoVolume,
 	})
 	if len(notes) != 2 || !strings.Contains(notes[0], "Lost without a backup: a, c.") ||
 		!strings.Contains(notes[1], ": b, d, e, f.") || strings.Contains(notes[1], "delete") {

@@ -16,9 +16,9 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/clusteraddons"
 	"github.com/slipway-project/slipway/internal/controllers/dnsspread"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/manifest"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/reboots"
 )
@@ -59,7 +59,7 @@ func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []
 	r := &run{WorkloadCluster: sim.Workload}
 	sim.Attach(r)
 	sim.Hooks.Addons = func() addons.View { return r.shown }
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		return append(list, core.Adapt(next, clusteraddons.Controller()), core.Adapt(next, dnsspread.Controller()))
 	})
 	sim.Hooks.OnWorkloadWrite = append(sim.Hooks.OnWorkloadWrite, r.checkWrite, r.checkEviction)

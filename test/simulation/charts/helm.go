@@ -14,10 +14,10 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
 	"github.com/slipway-project/slipway/internal/controllers/helmreleaseproxy"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/addons/helm"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -32,10 +32,10 @@ type program struct {
 	jobs    map[types.UID]*charts.Job
 }
 
-func (r *run) controllers(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+func (r *run) controllers(p *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 	h := &program{run: r, process: p, jobs: map[types.UID]*charts.Job{}}
 	operators[charts.System] = h
-	return []simulate.Controller{core.Adapt(false, helmchartproxy.Controller(h)), func(options engine.StepperOptions) *engine.Stepper {
+	return []forecast.Controller{core.Adapt(false, helmchartproxy.Controller(h)), func(options engine.StepperOptions) *engine.Stepper {
 		h.Workloads, options.Workloads = options.Workloads, h
 		return core.Adapt(false, helmreleaseproxy.Controller(h, h))(options)
 	}}

@@ -37,13 +37,13 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinepool"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/pools"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/messages"
 )
 
-func Adapt[Snapshot, Status any](next bool, c engine.Controller[Snapshot, Status]) simulate.Controller {
+func Adapt[Snapshot, Status any](next bool, c engine.Controller[Snapshot, Status]) forecast.Controller {
 	c = messages.Checked(c, messages.SampleRate)
 	if next {
 		decide := c.Plan
@@ -82,8 +82,8 @@ func rewordConditions(status any) {
 }
 
 // ShippedControllers returns new controllers for one process.
-func ShippedControllers(next bool) []simulate.Controller {
-	return []simulate.Controller{
+func ShippedControllers(next bool) []forecast.Controller {
+	return []forecast.Controller{
 		Adapt(next, cluster.Controller()), Adapt(next, kubeadmcontrolplane.Controller()),
 		Adapt(next, machinedeployment.Controller()), Adapt(next, machineset.Controller()),
 		Adapt(next, machine.Controller()), Adapt(next, machinehealthcheck.Controller()), Adapt(next, kubeadmconfig.Controller()),
@@ -92,13 +92,13 @@ func ShippedControllers(next bool) []simulate.Controller {
 	}
 }
 
-func classControllers(next bool) []simulate.Controller {
-	return []simulate.Controller{Adapt(next, clusterclass.Controller()), Adapt(next, clustertopology.Controller()), Adapt(next, clusterclass.OwnersController())}
+func classControllers(next bool) []forecast.Controller {
+	return []forecast.Controller{Adapt(next, clusterclass.Controller()), Adapt(next, clustertopology.Controller()), Adapt(next, clusterclass.OwnersController())}
 }
 
 // poolControllers include the provider's controller for pools, which only writes API objects.
-func poolControllers(next bool) []simulate.Controller {
-	return []simulate.Controller{Adapt(next, machinepool.Controller()), Adapt(next, pools.DockerController())}
+func poolControllers(next bool) []forecast.Controller {
+	return []forecast.Controller{Adapt(next, machinepool.Controller()), Adapt(next, pools.DockerController())}
 }
 
 // newScheme returns the Go types that the controllers read.

@@ -9,20 +9,20 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/volumes"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // Hooks are the places at which a kind of runs extends the simulation. All are optional. The functions of a list run in their order,
 // which is part of each seed, because they draw random numbers.
 type Hooks struct {
 	// Controllers change the list of controllers, which are of the next version if next is true.
-	Controllers []func(list []simulate.Controller, next bool) []simulate.Controller
+	Controllers []func(list []forecast.Controller, next bool) []forecast.Controller
 	// OnStart adds the operators of a new process. It returns further controllers that depend on the process.
-	OnStart []func(p *Process, operators map[string]engine.Operator) []simulate.Controller
+	OnStart []func(p *Process, operators map[string]engine.Operator) []forecast.Controller
 	// KillsActor decides whether the acting process dies at its next write.
 	KillsActor []func() bool
 	// OnChange follows each change in a management cluster.

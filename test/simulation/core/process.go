@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // Process runs all controllers with its own caches.
@@ -108,7 +108,7 @@ func (sim *Simulation) StartProcess() *Process {
 	return p
 }
 
-func (sim *Simulation) controllers(next bool) []simulate.Controller {
+func (sim *Simulation) controllers(next bool) []forecast.Controller {
 	controllers := sim.Runner.Controllers(next)
 	if sim.OfClass { // the other runs stay as they are without these controllers
 		controllers = append(controllers, classControllers(next)...)

@@ -13,8 +13,8 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // Runner runs simulations, also at the same time, and keeps their common start: schemas and settled clusters.
@@ -22,7 +22,7 @@ type Runner struct {
 	Context context.Context
 	CRDs    []*apiextensionsv1.CustomResourceDefinition
 	// Controllers returns new controllers for a process. If next is true, they are the next version.
-	Controllers func(next bool) []simulate.Controller
+	Controllers func(next bool) []forecast.Controller
 	emptyStore  *apistore.Store
 	// Settled holds a func() *simulation for each InitialCluster, which creates it once.
 	Settled *sync.Map
@@ -32,7 +32,7 @@ type Runner struct {
 func NewRunner() (*Runner, error) { return NewRunnerOf(ShippedControllers) }
 
 // NewRunnerOf takes a function that returns new core controllers for one process, of the next version if next is true.
-func NewRunnerOf(controllers func(next bool) []simulate.Controller) (*Runner, error) {
+func NewRunnerOf(controllers func(next bool) []forecast.Controller) (*Runner, error) {
 	scheme, err := newScheme()
 	if err != nil {
 		return nil, err

@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // WorkloadCluster simulates kubeadm, the kubelets and the controllers of Kubernetes in the workload
@@ -88,7 +88,7 @@ func (c *WorkloadCluster) bootInstance(i *Instance) {
 	if err := c.addMember(i); err != nil {
 		sim.ReportViolation(InvariantSimulator, "add the first etcd member: %v", err)
 	}
-	for _, object := range simulate.KubeadmInitObjects(i.Version) {
+	for _, object := range forecast.KubeadmInitObjects(i.Version) {
 		c.Create(object)
 	}
 	c.Create(&unstructured.Unstructured{Object: map[string]any{

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/extensionconfig"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -74,7 +74,7 @@ func drawSteps(seed uint64) (core.InitialCluster, []core.Step) {
 func play(sim *core.Simulation, _ uint64, start core.InitialCluster, steps []core.Step) {
 	e := &extension{sim: sim, asked: map[hooks.Hook]time.Time{}, allowed: map[hooks.Hook]bool{}}
 	sim.Attach(e)
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		return append(list, core.Adapt(next, extensionconfig.Controller()))
 	})
 	sim.Hooks.OnStart = append(sim.Hooks.OnStart, e.connect)
@@ -96,7 +96,7 @@ func play(sim *core.Simulation, _ uint64, start core.InitialCluster, steps []cor
 }
 
 // connect gives a process the shipped client, whose calls are events.
-func (e *extension) connect(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+func (e *extension) connect(p *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 	sim := p.Sim
 	c := extensions.New(sim.Runner.Context, extensions.Options{Configs: p.Cache, Transport: e.answer, Now: p.LocalNow, Start: func(call func()) {
 		delay := sim.RandomDuration(time.Millisecond, 300*time.Millisecond)

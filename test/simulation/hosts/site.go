@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
@@ -28,7 +29,6 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -60,12 +60,12 @@ type site struct {
 func (s *site) addHooks() {
 	s.Attach(s)
 	s.Side, s.Hooks.Environment = s.name, s.onChange
-	s.Hooks.Controllers = append(s.Hooks.Controllers, func(_ []simulate.Controller, next bool) []simulate.Controller {
-		return []simulate.Controller{
+	s.Hooks.Controllers = append(s.Hooks.Controllers, func(_ []forecast.Controller, next bool) []forecast.Controller {
+		return []forecast.Controller{
 			core.Adapt(next, host.Controller(s)), core.Adapt(next, hostmachine.Controller(s)), core.Adapt(next, hostcluster.Controller()),
 		}
 	})
-	s.Hooks.OnStart = append(s.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+	s.Hooks.OnStart = append(s.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 		operators[operations.System], operators[hostcare.System] = s, s
 		return nil
 	})

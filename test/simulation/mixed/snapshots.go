@@ -12,9 +12,9 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/controllers/etcdsnapshot"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/restores"
 )
@@ -26,10 +26,10 @@ type snapshotJobs struct {
 }
 
 // addSnapshots gives a process the controller of snapshots.
-func addSnapshots(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+func addSnapshots(p *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 	jobs := &snapshotJobs{process: p}
 	operators[snapshots.System] = jobs
-	return []simulate.Controller{core.Adapt(p.Sim.NextVersion, etcdsnapshot.Controller(jobs))}
+	return []forecast.Controller{core.Adapt(p.Sim.NextVersion, etcdsnapshot.Controller(jobs))}
 }
 
 func (j *snapshotJobs) Job(engine.Key) *snapshots.Job { return j.last }

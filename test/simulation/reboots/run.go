@@ -11,9 +11,9 @@ import (
 
 	"github.com/slipway-project/slipway/internal/controllers/hostreboot"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -36,10 +36,10 @@ func runOf(sim *core.Simulation) *run { return core.StateOf[run](sim) }
 func Play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []core.Step) {
 	r := &run{sim: sim, hosts: map[string]*host{}, stoppedBy: map[string]string{}, onStep: map[hostcare.Step][]func(*host){}}
 	sim.Attach(r)
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		return append(list, core.Adapt(next, hostreboot.Controller(r)))
 	})
-	sim.Hooks.OnStart = append(sim.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+	sim.Hooks.OnStart = append(sim.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 		operators[hostcare.System] = r
 		return nil
 	})

@@ -8,8 +8,8 @@ import (
 
 	"github.com/slipway-project/slipway/internal/controllers/machineheal"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/reboots"
 )
@@ -27,10 +27,10 @@ func runOf(sim *core.Simulation) *run { return core.StateOf[run](sim) }
 func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []core.Step) {
 	r := &run{WorkloadCluster: sim.Workload, disks: map[*core.Instance]disk{}, onCommand: map[string][]func(*core.Instance){}}
 	sim.Attach(r)
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		return append(list, core.Adapt(next, machineheal.Controller(r, true)))
 	})
-	sim.Hooks.OnStart = append(sim.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+	sim.Hooks.OnStart = append(sim.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 		operators[healing.System] = r
 		return nil
 	})

@@ -11,8 +11,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -48,11 +48,11 @@ func Attach(sim *core.Simulation) *Run {
 	r := &Run{Sim: sim, Updater: noUpdater{}, hosts: map[string]*Host{}, onStep: map[restore.Step][]func(){}}
 	sim.Attach(r)
 	sim.Hooks.EtcdData = r
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		// It is not last, because the wakeup check counts later reads of all controllers as reads of the last one.
 		return slices.Insert(list, 0, core.Adapt(next, etcdrestore.Controller(r, engine.Key{})))
 	})
-	sim.Hooks.OnStart = append(sim.Hooks.OnStart, func(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+	sim.Hooks.OnStart = append(sim.Hooks.OnStart, func(p *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 		operators[restore.System] = operator{p}
 		return nil
 	})

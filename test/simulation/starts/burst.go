@@ -14,12 +14,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/moves"
 )
@@ -63,7 +63,7 @@ func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []
 }
 
 // enqueue leaves the target of a move without a burst.
-func (b *burst) enqueue(p *core.Process, _ map[string]engine.Operator) []simulate.Controller {
+func (b *burst) enqueue(p *core.Process, _ map[string]engine.Operator) []forecast.Controller {
 	if p.Sim != b.sim {
 		return nil
 	}

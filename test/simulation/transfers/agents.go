@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/volumepolicy"
 	"github.com/slipway-project/slipway/internal/controllers/volumetask"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -31,10 +31,10 @@ type agents struct {
 	jobs    map[plan.Ref]*volumetasks.Job
 }
 
-func (r *run) controllers(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+func (r *run) controllers(p *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 	a := &agents{r, p, map[plan.Ref]*volumetasks.Job{}}
 	operators[volumetasks.System] = a
-	return []simulate.Controller{core.Adapt(false, volumepolicy.Controller(a)), core.Adapt(false, volumetask.Controller(a))}
+	return []forecast.Controller{core.Adapt(false, volumepolicy.Controller(a)), core.Adapt(false, volumetask.Controller(a))}
 }
 
 func (a *agents) Watch(context.Context, string, func(types.NamespacedName)) {}

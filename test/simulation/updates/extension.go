@@ -15,9 +15,9 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
@@ -39,7 +39,7 @@ var garbageResponses = []string{
 }
 
 // connect adds the operators of a process.
-func (u *Run) connect(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+func (u *Run) connect(p *core.Process, operators map[string]engine.Operator) []forecast.Controller {
 	sim := u.Sim
 	start := func(call func()) {
 		delay := sim.RandomDuration(time.Millisecond, 200*time.Millisecond)

@@ -14,8 +14,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/restores"
 )
@@ -75,7 +75,7 @@ func Attach(sim *core.Simulation) *Run {
 	u.extension.updates = u
 	sim.Attach(u)
 	sim.Hooks.CertificateExpiry = func(node string) time.Time { return u.expiries[node] }
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		return slices.Insert(list, 0, core.Adapt(next, machineupdate.Controller(u)))
 	})
 	sim.Hooks.OnStart = append(sim.Hooks.OnStart, u.connect)

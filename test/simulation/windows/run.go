@@ -10,7 +10,7 @@ import (
 
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/controllers/maintenancepolicy"
-	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/updates"
 )
@@ -37,7 +37,7 @@ func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []
 	sim.Logf("tonight %s", n.name)
 	sim.Attach(r)
 	sim.Hooks.OnChange = append(sim.Hooks.OnChange, r.checkStart)
-	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
+	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []forecast.Controller, next bool) []forecast.Controller {
 		return append(list, core.Adapt(next, maintenancepolicy.Controller(nil)))
 	})
 	if !start.OfClass && !start.WithPool {

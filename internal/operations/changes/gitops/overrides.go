@@ -19,7 +19,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )

@@ -12,12 +12,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -34,7 +34,7 @@ type Request struct {
 }
 
 // Plan returns the changes for Apply. It simulates them with the options, and refuses them if they would replace a machine.
-func (r Request) Plan(ctx context.Context, c client.Client, tree clustertree.Tree, options simulate.ForecastOptions) ([]*unstructured.Unstructured, error) {
+func (r Request) Plan(ctx context.Context, c client.Client, tree clustertree.Tree, options forecast.ForecastOptions) ([]*unstructured.Unstructured, error) {
 	objects, err := r.manifests(tree)
 	if err != nil {
 		return nil, err
@@ -45,14 +45,14 @@ func (r Request) Plan(ctx context.Context, c client.Client, tree clustertree.Tre
 		if err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(after), adoptionOwner, client.ForceOwnership, client.DryRunAll); err != nil {
 			return nil, fmt.Errorf("check %s %s: %w", object.GetKind(), object.GetName(), operations.WithoutSecrets(err, object))
 		}
-		options.DryRuns = append(options.DryRuns, simulate.DryRunResult{Before: object, After: after})
+		options.DryRuns = append(options.DryRuns, forecast.DryRunResult{Before: object, After: after})
 	}
 	cluster := client.ObjectKeyFromObject(tree.Cluster)
-	forecast, err := simulate.ForecastTopologies(ctx, options, []client.ObjectKey{client.ObjectKeyFromObject(r.Class)}, []client.ObjectKey{cluster})
-	if err != nil || len(forecast.Effects) == 0 {
+	predicted, err := forecast.ForecastTopologies(ctx, options, []client.ObjectKey{client.ObjectKeyFromObject(r.Class)}, []client.ObjectKey{cluster})
+	if err != nil || len(predicted.Effects) == 0 {
 		return objects, err
 	}
-	switch effect := forecast.Effects[0]; {
+	switch effect := predicted.Effects[0]; {
 	case effect.Refused != "":
 		return nil, fmt.Errorf("Cluster %s cannot follow ClusterClass %s: %s", cluster, r.Class.Name, effect.Refused)
 	case effect.ControlPlaneMachines+effect.Workers > 0:

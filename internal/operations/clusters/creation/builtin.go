@@ -23,8 +23,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/workerless"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )

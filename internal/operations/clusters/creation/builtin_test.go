@@ -21,9 +21,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 type emptyReader struct{ client.Reader }

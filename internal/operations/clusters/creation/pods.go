@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
+	addonops "github.com/slipway-project/slipway/internal/operations/addons"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -29,11 +29,11 @@ type Pods struct {
 }
 
 func (p Pods) validate() error {
-	if p.Network != "" && p.Network != NetworkDefault && p.Network != equipment.None {
-		return operations.UsageErrorf("--network: unknown network %q; use %s, or %s to install your own", p.Network, NetworkDefault, equipment.None)
+	if p.Network != "" && p.Network != NetworkDefault && p.Network != addonops.None {
+		return operations.UsageErrorf("--network: unknown network %q; use %s, or %s to install your own", p.Network, NetworkDefault, addonops.None)
 	}
-	if _, err := equipment.ParseNames(p.Addons, addons.Optional); err != nil && p.Addons != "" && p.Addons != equipment.None {
-		return operations.UsageErrorf("--addons: %s, or only %s", err, equipment.None)
+	if _, err := addonops.ParseNames(p.Addons, addons.Optional); err != nil && p.Addons != "" && p.Addons != addonops.None {
+		return operations.UsageErrorf("--addons: %s, or only %s", err, addonops.None)
 	}
 	if _, err := addons.ParseRanges(p.Addresses); err != nil && p.Addresses != "" {
 		return operations.UsageErrorf("--load-balancer-addresses: %s", err)
@@ -51,16 +51,16 @@ func (p Spec) CheckAddons() error {
 	case !balances && p.Addresses != "":
 		return operations.UsageErrorf("--load-balancer-addresses is for the add-on load-balancer; name it in --addons")
 	case balances && p.Hosts != nil && p.Addresses == "" && !p.nodeAddresses:
-		return fmt.Errorf("%w, which then name the add-ons in place of --addons", equipment.ErrNoAddresses)
+		return fmt.Errorf("%w, which then name the add-ons in place of --addons", addonops.ErrNoAddresses)
 	}
 	return nil
 }
 
 func (p Spec) selection() []string {
 	if p.Addons == "" && p.hasImages() {
-		return equipment.Defaults(p.Hosts == nil || p.Addresses != "" || p.nodeAddresses)
+		return addonops.Defaults(p.Hosts == nil || p.Addresses != "" || p.nodeAddresses)
 	}
-	names, _ := equipment.ParseNames(p.Addons, addons.Optional) // "none" is the only other text that validate accepts
+	names, _ := addonops.ParseNames(p.Addons, addons.Optional) // "none" is the only other text that validate accepts
 	return names
 }
 
@@ -70,7 +70,7 @@ func (p Spec) hasImages() bool { return !p.InMemory && !p.OtherProvider }
 // HasDefaultNetwork reports whether the cluster gets Slipway's Pod network.
 func (p Spec) HasDefaultNetwork() bool { return p.hasImages() && !p.hasOwnNetwork() }
 
-func (p Spec) hasOwnNetwork() bool { return p.Network == equipment.None && !p.InMemory }
+func (p Spec) hasOwnNetwork() bool { return p.Network == addonops.None && !p.InMemory }
 
 // podMetadata returns the labels and annotations of the Cluster that give Pods a network, a Node and the add-ons, with the user's labels.
 func (p Spec) podMetadata() (labels, annotations map[string]string) {

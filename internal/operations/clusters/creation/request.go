@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
+	addonops "github.com/slipway-project/slipway/internal/operations/addons"
 )
 
 // Request holds the flags of slipway create cluster.
@@ -71,7 +71,7 @@ func (r Request) Validate() (Spec, error) {
 	if p.Labels, err = parseLabels(r.Labels); err != nil {
 		return p, err
 	}
-	if value, set := p.Labels[NetworkLabel]; set && (r.Network != equipment.None || value == NetworkDefault) {
+	if value, set := p.Labels[NetworkLabel]; set && (r.Network != addonops.None || value == NetworkDefault) {
 		return p, operations.UsageErrorf("--label: %s selects the Pod network; for one of your own, use --network none and another value than %s", NetworkLabel,
 			NetworkDefault)
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/clusters/equipment"
+	addonops "github.com/slipway-project/slipway/internal/operations/addons"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -67,7 +67,7 @@ func (r TemplateRequest) validate(environment func(string) (string, bool)) (p Sp
 	switch {
 	case len(r.ClassChoices.Workers) > 0:
 		return p, v, operations.UsageErrorf("--workers CLASS=NUMBER is for --class; write a number, such as --workers 2")
-	case r.Given("network") && r.Network != equipment.None:
+	case r.Given("network") && r.Network != addonops.None:
 		return p, v, operations.UsageErrorf("--network: %s", ownNetwork)
 	case p.Labels[NetworkLabel] == NetworkDefault:
 		return p, v, operations.UsageErrorf("--label %s=%s: %s", NetworkLabel, NetworkDefault, ownNetwork)

@@ -17,7 +17,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/data/store"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"

@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // PassingControllers take a change from a Cluster to its Machines.
@@ -22,7 +22,7 @@ var PassingControllers = append([]string{"machineset", "machinepool", "kubeadmco
 
 // Confirmed leaves the need for action to the problems that no next step of the controllers can solve. Statuses cannot show that: they are
 // written before the steps, and a new template changes no generation. The plans are from the PassingControllers, and older than the tree.
-func Confirmed(ctx context.Context, c client.Client, tree clustertree.Tree, problems []diagnosis.Problem, plans []simulate.ControllerPlan,
+func Confirmed(ctx context.Context, c client.Client, tree clustertree.Tree, problems []diagnosis.Problem, plans []forecast.ControllerPlan,
 ) []diagnosis.Problem {
 	awaitsClass := Status{}.NotStarted(ctx, c, tree.Cluster, nil) != ""
 	read := clustertree.NewTemplateReader(ctx, c, tree.Cluster.Namespace)
@@ -31,23 +31,23 @@ func Confirmed(ctx context.Context, c client.Client, tree clustertree.Tree, prob
 		if p.Condition.Type == clusterv1.TopologyReconciledCondition && awaitsClass || source.String() == p.String() && hasGotTemplates(tree, p, read) {
 			return true
 		}
-		return slices.ContainsFunc(plans, func(next simulate.ControllerPlan) bool {
+		return slices.ContainsFunc(plans, func(next forecast.ControllerPlan) bool {
 			return next.Object == source.Kind+" "+client.ObjectKey{Namespace: source.GetNamespace(), Name: source.GetName()}.String() && acts(tree, source, next)
 		})
 	})
 }
 
 // acts is false for a step that fails, which stays the next one.
-func acts(tree clustertree.Tree, object clustertree.Object, next simulate.ControllerPlan) bool {
+func acts(tree clustertree.Tree, object clustertree.Object, next forecast.ControllerPlan) bool {
 	// Without a connection to its cluster, a control plane would always change the conditions of its Machines.
-	if object.Kind == clustertree.KubeadmControlPlaneKind.Kind && !slices.ContainsFunc(next.Actions, func(step simulate.PlannedAction) bool {
+	if object.Kind == clustertree.KubeadmControlPlaneKind.Kind && !slices.ContainsFunc(next.Actions, func(step forecast.PlannedAction) bool {
 		return strings.HasPrefix(step.Action, "create ") || strings.HasPrefix(step.Action, "delete ")
 	}) {
 		return false
 	}
 	return next.Outcome == string(plan.Acting) && !slices.ContainsFunc(object.Conditions, func(c metav1.Condition) bool {
 		return diagnosis.FailureEvent(tree, object.GetUID(), c) != nil ||
-			slices.ContainsFunc(next.Actions, func(step simulate.PlannedAction) bool { return strings.Contains(c.Message, step.Action+": ") })
+			slices.ContainsFunc(next.Actions, func(step forecast.PlannedAction) bool { return strings.Contains(c.Message, step.Action+": ") })
 	})
 }
 

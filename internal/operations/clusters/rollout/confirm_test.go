@@ -12,10 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/manifest"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // blockedWorkers have the strategy InPlaceOnly from settings, and a change that needs new Machines.
@@ -43,14 +43,14 @@ var missingTemplate = strings.Replace(blockedWorkers, "or slipway.dev/update-str
 
 // No time passes in this test: each state may last for as long as the controllers take.
 func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
-	acting := func(object string) []simulate.ControllerPlan {
-		return []simulate.ControllerPlan{{Object: object, Outcome: "Acting", Actions: []simulate.PlannedAction{{Action: "apply X"}}}}
+	acting := func(object string) []forecast.ControllerPlan {
+		return []forecast.ControllerPlan{{Object: object, Outcome: "Acting", Actions: []forecast.PlannedAction{{Action: "apply X"}}}}
 	}
 	const never = "{name: w, metadata: {annotations: {slipway.dev/update-strategy: Replace}}}"
 	for name, test := range map[string]struct {
 		objects string
 		edits   []string
-		plans   []simulate.ControllerPlan
+		plans   []forecast.ControllerPlan
 		ends    bool
 	}{
 		"nothing has changed":               {blockedWorkers, nil, nil, true},

@@ -12,11 +12,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -25,7 +25,7 @@ import (
 var StartingControllers = []string{"topology", "machinedeployment"}
 
 // NotStarted describes a change that has not reached the groups yet; empty for none. The plans are from the StartingControllers.
-func (s Status) NotStarted(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, plans []simulate.ControllerPlan) string {
+func (s Status) NotStarted(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, plans []forecast.ControllerPlan) string {
 	for _, next := range plans {
 		selected := len(s.Only) == 0 || strings.HasPrefix(next.Object, clusterv1.ClusterKind+" ") ||
 			slices.Contains(s.Only, strings.Replace(next.Object, " "+cluster.Namespace, "", 1))

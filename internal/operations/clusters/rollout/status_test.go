@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // treeOf reads the objects of the Cluster demo, one a line. Their apiVersion follows from the kind.
@@ -80,7 +80,7 @@ func TestSteps(t *testing.T) {
 func TestAwaitDoesNotTrustStaleStatuses(t *testing.T) {
 	scaling, events := strings.Replace(completeCluster, "demo, replicas: 1", "demo, replicas: 2", 1), ""
 	states := []string{completeCluster, scaling, scaling, completeCluster}
-	plans := []simulate.ControllerPlan{{Object: "MachineDeployment default/a", Actions: []simulate.PlannedAction{{Action: "scale"}}}}
+	plans := []forecast.ControllerPlan{{Object: "MachineDeployment default/a", Actions: []forecast.PlannedAction{{Action: "scale"}}}}
 	a := Await{Status: Status{Only: []string{"MachineDeployment/a"}}, Report: func(string) { events += "report " }}
 	a.Watch = func(context.Context) error { events += "watch "; return nil }
 	a.Read = func(ctx context.Context) (string, clustertree.Tree, error) {

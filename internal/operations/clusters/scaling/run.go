@@ -14,12 +14,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // Scaler carries out requests for one cluster.
@@ -31,16 +31,16 @@ type Scaler struct {
 
 // Run checks and writes a request. The forecast is nil unless one was needed. Unlike a planned change, a request is decided again if
 // objects change meanwhile, so it also works during a rollout.
-func (s Scaler) Run(ctx context.Context, r Request) (p Plan, forecast *simulate.Forecast, err error) {
+func (s Scaler) Run(ctx context.Context, r Request) (p Plan, predicted *forecast.Forecast, err error) {
 	for range operations.MaxWriteAttempts {
-		if p, forecast, err = s.try(ctx, r); !errors.Is(err, changes.ErrOutdated) {
+		if p, predicted, err = s.try(ctx, r); !errors.Is(err, changes.ErrOutdated) {
 			break
 		}
 	}
-	return p, forecast, err
+	return p, predicted, err
 }
 
-func (s Scaler) try(ctx context.Context, r Request) (p Plan, forecast *simulate.Forecast, err error) {
+func (s Scaler) try(ctx context.Context, r Request) (p Plan, predicted *forecast.Forecast, err error) {
 	tree, err := s.ReadTree(ctx)
 	if err != nil {
 		return p, nil, err
@@ -73,16 +73,16 @@ func (s Scaler) try(ctx context.Context, r Request) (p Plan, forecast *simulate.
 		} else if err != nil {
 			p.Warnings = append(p.Warnings, "Hosts and volumes are not checked: "+operations.ErrorText(err))
 		} else {
-			forecast = &planned.Forecast
+			predicted = &planned.Forecast
 		}
 	}
-	if forecast != nil {
-		err = p.checkForecast(tree, *forecast, r.Force)
+	if predicted != nil {
+		err = p.checkForecast(tree, *predicted, r.Force)
 	}
 	if err != nil || s.DryRun {
-		return p, forecast, err
+		return p, predicted, err
 	}
-	return p, forecast, proposal.Apply(ctx)
+	return p, predicted, proposal.Apply(ctx)
 }
 
 // needsForecast reports whether new machines need Hosts, or deleted ones may have data or be the last workers.
@@ -97,10 +97,10 @@ func (p Plan) needsHosts(tree clustertree.Tree) bool {
 	return tree.Cluster.Spec.InfrastructureRef.Kind == hostsv1.HostClusterKind && slices.ContainsFunc(p.Changes, func(c Change) bool { return c.To > c.From })
 }
 
-func (p *Plan) checkForecast(tree clustertree.Tree, forecast simulate.Forecast, force bool) error {
-	p.Warnings = slices.Concat(forecast.Losses, p.Warnings, forecast.Warnings)
+func (p *Plan) checkForecast(tree clustertree.Tree, predicted forecast.Forecast, force bool) error {
+	p.Warnings = slices.Concat(predicted.Losses, p.Warnings, predicted.Warnings)
 	seen := map[string]bool{}
-	for _, pending := range forecast.Pending {
+	for _, pending := range predicted.Pending {
 		if pending.Reason == hostsv1.NoHostFitsReason && p.needsHosts(tree) && !force {
 			return fmt.Errorf("there are too few free Hosts: %s; with --force, the new machines wait for Hosts", pending.Message)
 		}
@@ -108,10 +108,10 @@ func (p *Plan) checkForecast(tree clustertree.Tree, forecast simulate.Forecast, 
 			seen[pending.Reason], p.Warnings = true, append(p.Warnings, pending.Object+" will wait: "+pending.Message)
 		}
 	}
-	if forecast.IncompleteReason != "" && p.needsHosts(tree) && !force {
-		return fmt.Errorf("cannot check that there are enough free Hosts: %s; to scale anyway, add --force", forecast.IncompleteReason)
-	} else if forecast.IncompleteReason != "" {
-		p.Warnings = append(p.Warnings, "the check of Hosts and volumes is incomplete: "+forecast.IncompleteReason)
+	if predicted.IncompleteReason != "" && p.needsHosts(tree) && !force {
+		return fmt.Errorf("cannot check that there are enough free Hosts: %s; to scale anyway, add --force", predicted.IncompleteReason)
+	} else if predicted.IncompleteReason != "" {
+		p.Warnings = append(p.Warnings, "the check of Hosts and volumes is incomplete: "+predicted.IncompleteReason)
 	}
 	return nil
 }

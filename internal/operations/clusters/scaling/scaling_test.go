@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // treeOf reads the objects of the Cluster demo, one a line. Their apiVersion follows from the kind.
@@ -108,8 +108,8 @@ func TestVolumesAreCheckedBeforeMachinesAreDeleted(t *testing.T) {
 			t.Errorf("to %d: want a forecast: %v", to, want)
 		}
 	}
-	p, held := Plan{}, simulate.PendingObject{Object: "MachineSet a", Outcome: "Blocked", Message: "db/data"}
-	err := p.checkForecast(tree, simulate.Forecast{Report: simulate.Report{Pending: []simulate.PendingObject{held, held}}}, false)
+	p, held := Plan{}, forecast.PendingObject{Object: "MachineSet a", Outcome: "Blocked", Message: "db/data"}
+	err := p.checkForecast(tree, forecast.Forecast{Report: forecast.Report{Pending: []forecast.PendingObject{held, held}}}, false)
 	if err != nil || fmt.Sprint(p.Warnings) != "[MachineSet a will wait: db/data]" {
 		t.Errorf("got %q, %v", p.Warnings, err)
 	}

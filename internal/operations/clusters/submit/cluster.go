@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/addons/delivering"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
-	"github.com/slipway-project/slipway/internal/operations/clusters/delivering"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 

@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -131,7 +131,7 @@ func specDifference(ctx context.Context, c client.Client, object, live *unstruct
 		return ""
 	}
 	var fields []string
-	for _, field := range simulate.Diff(live, applied).Fields {
+	for _, field := range forecast.Diff(live, applied).Fields {
 		if strings.HasPrefix(field.Path, "spec") {
 			fields = append(fields, field.String())
 		}

@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // CheckFromFile completes an object, and validates it unless it exists. earlier are the objects before it in the files.
@@ -64,7 +64,7 @@ func CreateFromFile(ctx context.Context, c client.Client, object *unstructured.U
 		return true, applyAsKubectl(ctx, c, object.DeepCopy())
 	}
 	applied := object.DeepCopy()
-	if err := applyAsKubectl(ctx, c, applied, client.DryRunAll); err != nil || len(simulate.Diff(live, applied).Fields) > 0 {
+	if err := applyAsKubectl(ctx, c, applied, client.DryRunAll); err != nil || len(forecast.Diff(live, applied).Fields) > 0 {
 		return false, fmt.Errorf("%s %s: %w, with other values", object.GetKind(), object.GetName(), creation.ErrCreatedMeanwhile)
 	}
 	return false, nil

@@ -18,11 +18,11 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
-	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -186,7 +186,7 @@ func differences(ctx context.Context, c client.Client, object *unstructured.Unst
 		}
 		// The controllers complete the spec of a new object.
 		if err == nil && (applied.GetResourceVersion() == live.GetResourceVersion() || attempt == operations.MaxWriteAttempts) {
-			for _, field := range simulate.Diff(live, applied).Fields {
+			for _, field := range forecast.Diff(live, applied).Fields {
 				if !strings.HasPrefix(field.Path, "metadata") {
 					paths = append(paths, field.Path)
 				}

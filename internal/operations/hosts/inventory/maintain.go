@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -172,7 +172,7 @@ func (v Inventory) follow(ctx context.Context, of *hostsv1.Host, requested bool,
 }
 
 // MoveVolumes precedes Maintain. It moves nothing if that would refuse.
-func (v Inventory) MoveVolumes(ctx context.Context, name string, allowOutage bool, tasks localvolumes.Tasks, moved func(summary string)) error {
+func (v Inventory) MoveVolumes(ctx context.Context, name string, allowOutage bool, tasks volumeops.Tasks, moved func(summary string)) error {
 	found, err := v.named(ctx, []string{name})
 	if err != nil {
 		return err

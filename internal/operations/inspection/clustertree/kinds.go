@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // Kinds of the objects in a tree.

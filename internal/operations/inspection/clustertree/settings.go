@@ -9,7 +9,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 func (c *collector) selectSettings() {

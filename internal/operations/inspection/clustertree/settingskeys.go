@@ -12,7 +12,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // anyCluster is the key of settings that have neither a clusterName nor matchLabels.

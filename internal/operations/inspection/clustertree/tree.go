@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // Tree is a Cluster with its objects, sorted by name.

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 

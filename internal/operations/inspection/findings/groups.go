@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )

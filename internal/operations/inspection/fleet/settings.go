@@ -15,7 +15,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"

@@ -4,7 +4,7 @@ package remedy
 
 import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )

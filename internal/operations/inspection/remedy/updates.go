@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"

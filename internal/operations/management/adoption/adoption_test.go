@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 func expectError(t *testing.T, err error, want string) {
@@ -130,11 +130,11 @@ func TestObstacles(t *testing.T) {
 	object := func(apiVersion, kind, spec string) string {
 		return fmt.Sprintf(`{apiVersion: %scluster.x-k8s.io/v1beta2, kind: %s, metadata: {namespace: team, name: a}, spec: %s}`, apiVersion, kind, spec)
 	}
-	finding := []simulate.Finding{{Object: "Machine team/a", Reason: "why"}}
+	finding := []forecast.Finding{{Object: "Machine team/a", Reason: "why"}}
 	for want, test := range map[string]struct {
 		further      string
 		replacements []string
-		forecast     simulate.AdoptionForecast
+		forecast     forecast.AdoptionForecast
 	}{
 		"version v1.16.0-rc.0":                  {replacements: []string{"v1.14.2", "v1.16.0-rc.0"}},
 		"only some clusters (--watch-filter)":   {replacements: []string{"--leader-elect", "--watch-filter, a"}},
@@ -142,10 +142,10 @@ func TestObstacles(t *testing.T) {
 		"objects in v1beta1 and v1beta2":        {replacements: []string{"[v1beta2]", "[v1beta1, v1beta2]"}},
 		"team/a has an unfinished update":       {further: strings.Replace(object("", "Machine", "{}"), "name: a", theirUpdate, 1)},
 		"has never listed its handlers":         {further: object("runtime.", "ExtensionConfig", "{}")},
-		"right to create services/proxy":        {forecast: simulate.AdoptionForecast{Unreachable: finding}},
-		"Machine team/a would be replaced":      {forecast: simulate.AdoptionForecast{Replaced: finding}},
-		"rules refuse Machine team/a: why":      {forecast: simulate.AdoptionForecast{Invalid: finding}},
-		"the forecast is incomplete (too long)": {forecast: simulate.AdoptionForecast{Forecast: simulate.Forecast{IncompleteReason: "too long"}}},
+		"right to create services/proxy":        {forecast: forecast.AdoptionForecast{Unreachable: finding}},
+		"Machine team/a would be replaced":      {forecast: forecast.AdoptionForecast{Replaced: finding}},
+		"rules refuse Machine team/a: why":      {forecast: forecast.AdoptionForecast{Invalid: finding}},
+		"the forecast is incomplete (too long)": {forecast: forecast.AdoptionForecast{Forecast: forecast.Forecast{IncompleteReason: "too long"}}},
 	} {
 		c := newCluster(t, test.further, test.replacements...)
 		c.forecast, c.writesLeft = test.forecast, 0

@@ -27,7 +27,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/forecast"
 )
 
 var errInterrupted = errors.New("interrupted")
@@ -45,7 +45,7 @@ type cluster struct {
 	t *testing.T
 	// writesLeft makes all later writes fail when it reaches 0; negative for no limit.
 	writesLeft int
-	forecast   simulate.AdoptionForecast
+	forecast   forecast.AdoptionForecast
 	// afterWrite checks invariants.
 	afterWrite func()
 }
@@ -82,7 +82,7 @@ func newCluster(t *testing.T, further string, replacements ...string) *cluster {
 			Status: appsv1.DeploymentStatus{AvailableReplicas: 1},
 		}},
 		Install: c.install, NewestVersion: "v1.14.2", Patience: time.Minute, Progress: func(string) {}, interval: time.Millisecond,
-		Forecast: func(context.Context, []string, []*apiextensionsv1.CustomResourceDefinition) (simulate.AdoptionForecast, error) {
+		Forecast: func(context.Context, []string, []*apiextensionsv1.CustomResourceDefinition) (forecast.AdoptionForecast, error) {
 			return c.forecast, nil
 		},
 	}

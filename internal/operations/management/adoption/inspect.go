@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/forecast"
 )
 
 var inventoryKind = schema.GroupVersionKind{Group: "clusterctl.cluster.x-k8s.io", Version: "v1alpha3", Kind: "Provider"}
@@ -30,7 +30,7 @@ type Report struct {
 	// Adopted is true if Slipway has taken over already. Nothing else is checked then.
 	Adopted bool
 	// Forecast is nil if an obstacle prevents it.
-	Forecast *simulate.AdoptionForecast
+	Forecast *forecast.AdoptionForecast
 	// Obstacles are the reasons to refuse the switch, each with its remedy.
 	Obstacles []string
 	// Warnings are differences that take effect with later changes.
@@ -181,25 +181,25 @@ func (o Options) forecast(ctx context.Context, report *Report) error {
 		}
 	}
 	slices.Sort(namespaces)
-	forecast, err := o.Forecast(ctx, slices.Compact(namespaces), o.ownCRDs())
+	predicted, err := o.Forecast(ctx, slices.Compact(namespaces), o.ownCRDs())
 	if err != nil {
 		return fmt.Errorf("forecast the work of Slipway's controllers: %w", err)
 	}
-	report.Forecast = &forecast
+	report.Forecast = &predicted
 	add := func(format string, values ...any) {
 		report.Obstacles = append(report.Obstacles, fmt.Sprintf(format, values...))
 	}
-	for _, finding := range forecast.Invalid {
+	for _, finding := range predicted.Invalid {
 		add("Slipway's rules refuse %s: %s", finding.Object, finding.Reason)
 	}
-	for _, finding := range forecast.Replaced {
+	for _, finding := range predicted.Replaced {
 		add("%s would be replaced or deleted (%s): let Cluster API do that first", finding.Object, cmp.Or(finding.Reason, "outdated"))
 	}
-	for _, finding := range forecast.Unreachable {
+	for _, finding := range predicted.Unreachable {
 		add("extension %s cannot be called from here (%s): start it, and get the right to create services/proxy", finding.Object, finding.Reason)
 	}
-	if forecast.IncompleteReason != "" {
-		add("the forecast is incomplete (%s): try again with a larger --timeout", forecast.IncompleteReason)
+	if predicted.IncompleteReason != "" {
+		add("the forecast is incomplete (%s): try again with a larger --timeout", predicted.IncompleteReason)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // Options describe a management cluster and the installation of Slipway in it. Undo needs only Client, Patience and Progress.
@@ -28,7 +28,7 @@ type Options struct {
 	// Install applies objects, and waits until CRDs among them are served.
 	Install func(context.Context, []client.Object) error
 	// Forecast runs Slipway's controllers on a copy of some namespaces, with CRDs that replace the installed ones.
-	Forecast func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (simulate.AdoptionForecast, error)
+	Forecast func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (forecast.AdoptionForecast, error)
 	// NewestVersion is the release of Cluster API whose fields Slipway has.
 	NewestVersion string
 	// Patience limits each wait.

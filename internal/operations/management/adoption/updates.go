@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 )
 
 // Each side records its updates in place in annotations that the other one ignores. An update can begin until the controllers have
@@ -57,8 +57,8 @@ func (o Options) checkOwnUpdates(ctx context.Context) error {
 				return fmt.Errorf("Cluster API cannot continue the repair of %s; wait for its end: %s", referenceOf(object), healing.RecordOf(object).Message())
 			case inplace.RolloutOf(object).Mixed:
 				return fmt.Errorf(unfinished, referenceOf(object), records.Repair("machineset."+kind.Group, object, inplace.RolloutAnnotation+"-"))
-			case kind == machineKind && localvolumes.Unguarded(object) != "":
-				return fmt.Errorf("Cluster API replaces machines without consent, and %s", localvolumes.Unguarded(object))
+			case kind == machineKind && volumeops.Unguarded(object) != "":
+				return fmt.Errorf("Cluster API replaces machines without consent, and %s", volumeops.Unguarded(object))
 			case kind == controlPlaneKind && hardening.DependsOnDefaults(object.Object):
 				return fmt.Errorf("%s has safe defaults, whose files Cluster API would not give to new machines; %s", referenceOf(object), hardening.LeaveAdvice)
 			case strategy == inplace.Only && (kind == deploymentKind || kind == controlPlaneKind):

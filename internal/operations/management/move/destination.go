@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/volumes"
-	"github.com/slipway-project/slipway/internal/operations/recovery/localvolumes"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
@@ -55,7 +55,7 @@ func (m *mover) destinationOf(u *unit) Destination {
 		m.keepManagementID(destination.Infrastructure)
 	}
 	destination.SafeDefaults = slices.ContainsFunc(u.members, func(o *object) bool { return hardening.DependsOnDefaults(o.Object) })
-	destination.Volumes = slices.ContainsFunc(ofKind(u.members, machineKind), func(o *object) bool { return localvolumes.Unguarded(o) != "" })
+	destination.Volumes = slices.ContainsFunc(ofKind(u.members, machineKind), func(o *object) bool { return volumeops.Unguarded(o) != "" })
 	if !m.AcceptChanges {
 		destination.Needs = needsOf(u)
 	}

@@ -11,7 +11,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // unit is a set of objects that only one management cluster may have.

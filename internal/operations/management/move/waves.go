@@ -11,8 +11,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/topology/settings"
 )
 
 // keepWavesTogether refuses to divide the Clusters of a chart or policy during its waves. The side without the failed Cluster would continue.
