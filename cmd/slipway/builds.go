@@ -48,7 +48,8 @@ func addBuilds(ctx context.Context, e *engine.Engine, operators map[string]engin
 	}
 	program, err := os.Executable()
 	b := newBuilder(ctx, program, options.BuildCommand)
-	if operators[nodeimages.System] = b; !options.Disabled.Has(cli.PartDocker) {
+	operators[nodeimages.System] = b
+	if !options.Disabled.Has(cli.PartDocker) {
 		b.docker, b.engineRecord = docker, options.EngineRecord
 	}
 	return errors.Join(err, engine.Add(e, clusterprograms.Controller(b, !options.Disabled.Has(cli.PartHosts))))

@@ -46,7 +46,8 @@ func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
 		key := [2]string{ended.Package, ended.Test}
 		if failed {
 			ended.Failed = true
-			if ended.Failure = strings.Join(running[key], ""); !verbose {
+			ended.Failure = strings.Join(running[key], "")
+			if !verbose {
 				fmt.Fprint(out, ended.Failure)
 			}
 		}
@@ -107,7 +108,8 @@ func printSkipped(out io.Writer, results []result) {
 	byReason := map[string]map[string][]string{}
 	for _, r := range slices.Backward(results) { // the last run is the most capable one
 		if key := [2]string{r.Package, r.Test}; !seen[key] {
-			if seen[key] = true; byReason[r.Reason] == nil {
+			seen[key] = true
+			if byReason[r.Reason] == nil {
 				byReason[r.Reason] = map[string][]string{}
 			}
 			byReason[r.Reason][r.Package] = append(byReason[r.Reason][r.Package], r.Test)

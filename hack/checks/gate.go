@@ -68,7 +68,8 @@ func (r runner) runSteps(ctx context.Context, steps []step) (outcomes []outcome)
 			continue
 		}
 		o := r.runStep(ctx, s)
-		if outcomes = append(outcomes, o); s.Required && o.failed() {
+		outcomes = append(outcomes, o)
+		if s.Required && o.failed() {
 			break
 		}
 	}

@@ -94,7 +94,8 @@ func (r runner) assertions(test result) (kept, lastLog []string) {
 			number, _ := strconv.Atoi(match[2])
 			seen[match[0]]++
 			repeated := seen[match[0]] > 1 && seen[match[0]] < strings.Count(test.Failure, match[0])
-			if isLog = repeated || number > 0 && number <= len(source) && logCall.MatchString(source[number-1]); isLog {
+			isLog = repeated || number > 0 && number <= len(source) && logCall.MatchString(source[number-1])
+			if isLog {
 				lastLog = nil
 			}
 		} else if !strings.HasPrefix(line, "    ") {

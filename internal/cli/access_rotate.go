@@ -91,7 +91,8 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	for _, note := range rotating.ManualTasks(tree) {
 		p.println("%s", note)
 	}
-	if t.noteWindow(ctx, m, key); t.windowNotice != "" {
+	t.noteWindow(ctx, m, key)
+	if t.windowNotice != "" {
 		t.printNote("the rotation does not wait if an authority expires within 30 days")
 	}
 	if flags.dryRun {

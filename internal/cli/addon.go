@@ -139,7 +139,8 @@ func (t *tool) changeAddons(ctx context.Context, flags addonsFlags, name string)
 	if err := t.reviewAddonLosses(ctx, flags, t.newPlanner(m, planFlags{}).SettingLosses(ctx, tree.Cluster, cluster)); err != nil || flags.dryRun {
 		return err
 	}
-	if t.noteSubnet(flags.change.Addresses, cluster.Annotations[addons.SubnetAnnotation]); flags.change.NeedsImages(tree.Cluster, cluster) {
+	t.noteSubnet(flags.change.Addresses, cluster.Annotations[addons.SubnetAnnotation])
+	if flags.change.NeedsImages(tree.Cluster, cluster) {
 		if err := platform.RequireLinux("building the images of the add-ons", whereImagesAre); err != nil {
 			return err
 		}

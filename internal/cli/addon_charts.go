@@ -70,7 +70,8 @@ func (t *tool) findChart(ctx context.Context, flags targetFlags, name string) (m
 	if m, err = t.connect(ctx, flags); err == nil {
 		key.Namespace, err = t.findNamespace(ctx, m, charts.ChartKind, name, harmlessUse)
 	}
-	if key.Name = name; err == nil {
+	key.Name = name
+	if err == nil {
 		_, err = m.getObject(ctx, charts.ChartKind, key)
 	}
 	return m, key, err

@@ -76,7 +76,8 @@ func (t *tool) printManifests(spec creation.Spec, flags createFlags, objects []*
 	if err := submit.CheckRegistries(spec, flags.registries.Registries); err != nil {
 		return err
 	}
-	if flags.registries.Annotate(objects[0]); flags.registries.Registries != nil {
+	flags.registries.Annotate(objects[0])
+	if flags.registries.Registries != nil {
 		t.printNote("the Secret with the registry settings is not printed; machines wait until you run: %s",
 			shell.Command("slipway registries set FILE --cluster %s%s", spec.Name, operations.NamespaceFlag(spec.Namespace)))
 	}

@@ -61,7 +61,8 @@ func missingBuilds(ctx context.Context, contents standalone.Contents) (commands 
 		return commands, err
 	}
 	missing, err := findMissingImages(ctx, options, images)
-	if options.RecordPath = ""; err != nil { // the recorded engine may be lost with the earlier machine
+	options.RecordPath = ""
+	if err != nil { // the recorded engine may be lost with the earlier machine
 		missing, err = findMissingImages(ctx, options, images)
 	}
 	for _, image := range missing {

@@ -83,7 +83,8 @@ func (t *tool) prepareClassHosts(ctx context.Context, m *managementCluster, flag
 // buildClassImages builds the missing images of the machines, and records their names in flags.
 func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags *createFlags, objects topology.Objects, version string) error {
 	var inContainers bool
-	if flags.nodeImages, inContainers = creation.NodeImages(objects, version); !inContainers {
+	flags.nodeImages, inContainers = creation.NodeImages(objects, version)
+	if !inContainers {
 		return nil
 	}
 	names := append([]string{containers.DefaultLoadBalancerImage}, flags.nodeImages...)

@@ -187,7 +187,8 @@ func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, 
 	for {
 		current, err := w.next(limit, probe, p, 0)
 		if err != nil {
-			if p.failed(); errors.Is(err, limit.Err()) {
+			p.failed()
+			if errors.Is(err, limit.Err()) {
 				return deletionTimeoutError(ctx, key, wait, last)
 			}
 			return err

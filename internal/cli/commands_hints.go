@@ -53,7 +53,8 @@ func flagError(command *cobra.Command, err error) error {
 	var name, typed string
 	if errors.As(err, &unknown) {
 		name = unknown.GetSpecifiedName()
-		if typed = "--" + name; unknown.GetSpecifiedShortnames() != "" {
+		typed = "--" + name
+		if unknown.GetSpecifiedShortnames() != "" {
 			typed = "-" + name
 		}
 		// This comes first, because the value of an unknown flag looks like an unknown subcommand.

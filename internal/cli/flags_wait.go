@@ -18,7 +18,8 @@ const limitRule, zeroAllowed, positiveOnly = "limit", "zero allowed", "positive 
 
 // addWaitFlag defines --wait, with its values if it is absent, and if it has no duration.
 func addWaitFlag(command *cobra.Command, wait *time.Duration, absent, bare time.Duration, help string) {
-	if help += " or the timeout expires, such as --wait=5m"; absent > 0 {
+	help += " or the timeout expires, such as --wait=5m"
+	if absent > 0 {
 		help += "; --wait=0 only starts the work"
 	}
 	addLimitFlag(command, wait, "wait", absent, zeroAllowed, help)

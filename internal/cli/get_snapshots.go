@@ -123,7 +123,8 @@ func (t *tool) listSnapshots(ctx context.Context, flags listFlags, read snapshot
 		if failure != nil {
 			t.warnf("%s", operations.ErrorText(failure))
 		}
-		if operations.Sleep(ctx, snapshotInterval); ctx.Err() != nil {
+		operations.Sleep(ctx, snapshotInterval)
+		if ctx.Err() != nil {
 			break
 		}
 	}

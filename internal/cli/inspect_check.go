@@ -82,7 +82,8 @@ func (t *tool) runClusterCheck(ctx context.Context, target targetFlags, name str
 func clusterCheckRows(report clustercheck.Report) [][]string {
 	rows := [][]string{{"CHECK", "RESULT", "DETAIL"}}
 	for _, check := range report.Checks {
-		if rows = append(rows, []string{check.Name, string(check.Status), check.Message}); check.Advice != "" {
+		rows = append(rows, []string{check.Name, string(check.Status), check.Message})
+		if check.Advice != "" {
 			rows = append(rows, []string{"", "", check.Advice})
 		}
 	}

@@ -101,7 +101,8 @@ func (t *tool) findBundleSources(ctx context.Context, flags targetFlags, options
 		options.Home = home
 	}
 	m, err := t.connect(ctx, flags)
-	if options.Unreachable = err; err != nil {
+	options.Unreachable = err
+	if err != nil {
 		return nil
 	}
 	if options.Cluster != "" || flags.namespaceFlag.Changed {

@@ -223,7 +223,8 @@ func chainText(e remedy.Explanation, now time.Time, width int) string {
 	for i, message := range e.Messages() {
 		c := e.Chain[i].Condition
 		fmt.Fprintln(&text, terminal.EscapeLine(fmt.Sprintf("%s%s: %s is %s (%s%s)", lead, e.Chain[i].Object, c.Type, c.Status, c.Reason, sinceText(now, c))))
-		if lead = "└─ because of "; e.InProgress(now) {
+		lead = "└─ because of "
+		if e.InProgress(now) {
 			lead = "└─ waits for "
 		} else if message != "" {
 			text.WriteString(indentForeignText(message, width))

@@ -65,7 +65,8 @@ func (f *moveFlags) complete(set *pflag.FlagSet, arguments []string) error {
 	}
 	f.given = f.without("cluster").given // it is among the arguments
 	if len(arguments) > 0 {
-		if f.name = arguments[0]; f.name == "" {
+		f.name = arguments[0]
+		if f.name == "" {
 			return operations.UsageErrorf("the name of the cluster is empty; to move all clusters, omit it")
 		}
 	}

@@ -81,7 +81,8 @@ func (f fileFlags) readSome(in io.Reader) ([]changes.Write, []string, error) {
 	}
 	var names []string
 	for _, name := range f.files {
-		if names = append(names, name); !f.recursive || name == "-" {
+		names = append(names, name)
+		if !f.recursive || name == "-" {
 			continue
 		}
 		// readFiles reports each folder that cannot be read.

@@ -168,7 +168,8 @@ func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string
 		return nil, operations.UsageErrorf("--version is for a file or a URL; write %s:%s", source.Name, flags.version)
 	}
 	source.Implicit = source.Implicit && flags.version == ""
-	if source.Version = cmp.Or(flags.version, source.Version); flags.name != "" {
+	source.Version = cmp.Or(flags.version, source.Version)
+	if flags.name != "" {
 		source.Name = components.FullName(flags.name)
 	}
 	read := func(source components.Source) ([]byte, error) {

@@ -64,7 +64,8 @@ ends, begun machines are completed, and the others wait again.`,
 
 // noteWindow reports a closed window before or after a command starts planned work.
 func (t *tool) noteWindow(ctx context.Context, m *managementCluster, cluster client.ObjectKey) {
-	if t.windowNotice = rollout.WindowNotice(ctx, m.client, cluster, t.now()); t.windowNotice != "" {
+	t.windowNotice = rollout.WindowNotice(ctx, m.client, cluster, t.now())
+	if t.windowNotice != "" {
 		t.printNote("%s", t.windowNotice)
 	}
 }

@@ -97,7 +97,8 @@ func (t *tool) rebootHosts(ctx context.Context, flags rebootFlags, name string) 
 		return writeTable(t.out, rebooting.Rows(tree, run))
 	}
 	p, began := newProgress(t.err, t.now), t.now()
-	switch p.println("%s", message); {
+	p.println("%s", message)
+	switch {
 	case flags.Cancel:
 	case flags.wait == 0:
 		p.println("Follow them with: %s", rebooting.WaitCommand(cluster))

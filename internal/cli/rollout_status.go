@@ -76,7 +76,8 @@ func (t *tool) findGroup(command *cobra.Command, flags targetFlags, arguments []
 	if err = cmp.Or(m.checkInstalled(), err); err == nil {
 		key.Namespace, err = t.findNamespace(ctx, m, kind, name, use)
 	}
-	if key.Name = name; err != nil || kind.GroupKind() == clustertree.ClusterKind.GroupKind() {
+	key.Name = name
+	if err != nil || kind.GroupKind() == clustertree.ClusterKind.GroupKind() {
 		return m, key, nil, err
 	}
 	object, err := m.getObject(ctx, kind, key)

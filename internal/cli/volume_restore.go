@@ -46,7 +46,8 @@ claims that the cluster has, whose folder, machine or volume is gone. Both show 
   slipway volume restore default/data-db-0 --cluster staging --from-cluster demo`,
 		Args: optionalName("claim"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			if flags.spec.Claim = strings.Join(arguments, ""); flags.missing || strings.Contains(flags.spec.Claim, "*") {
+			flags.spec.Claim = strings.Join(arguments, "")
+			if flags.missing || strings.Contains(flags.spec.Claim, "*") {
 				return t.restoreVolumes(command.Context(), *flags)
 			}
 			if len(arguments) == 0 {

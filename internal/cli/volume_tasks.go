@@ -42,7 +42,8 @@ func optionalName(noun string) cobra.PositionalArgs {
 // claimCommand completes a command whose argument is a claim. That is empty if the command's Args allow it.
 func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context, tasks volumeops.Tasks, claim string) error) *cobra.Command {
 	var flags claimFlags
-	if flags.addFlags(command); command.Args == nil {
+	flags.addFlags(command)
+	if command.Args == nil {
 		command.Args = oneName("claim")
 	}
 	command.RunE = func(command *cobra.Command, arguments []string) (err error) {
@@ -141,7 +142,8 @@ func (t *tool) taskCommand(command *cobra.Command, spec *storagev1.VolumeTaskSpe
 		command.Flags().BoolVar(&spec.AllowOutage, "allow-outage", false, "also stop Pods whose PodDisruptionBudget can never allow it")
 	}
 	return t.claimCommand(command, func(ctx context.Context, tasks volumeops.Tasks, claim string) error {
-		if spec.Claim = claim; claim != "" {
+		spec.Claim = claim
+		if claim != "" {
 			return t.followTask(ctx, tasks, *spec)
 		}
 		return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error { return tasks.RunOnAll(ctx, spec.Action, done) })

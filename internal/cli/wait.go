@@ -75,7 +75,8 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 	for graceLeft := time.Duration(0); ; {
 		read, err := w.next(waiting, probe, p, graceLeft)
 		if err != nil {
-			if p.failed(); probe.connectionLost() != nil && ctx.Err() == nil {
+			p.failed()
+			if probe.connectionLost() != nil && ctx.Err() == nil {
 				return err
 			}
 			return a.waitError(ctx, waiting, &current, err)

@@ -135,7 +135,8 @@ func (c *CrashRecord) Close() (err error) {
 		c.write(entry)
 	}
 	file := c.file
-	if c.file = nil; !needed {
+	c.file = nil
+	if !needed {
 		err = os.Remove(file.Name())
 	}
 	return errors.Join(err, file.Close())

@@ -175,7 +175,8 @@ func (k *KnownObjects) begin(key knownKey, write bool) (end func(answer client.O
 	return func(answer client.Object) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		if flight.requests--; flight.requests == 0 {
+		flight.requests--
+		if flight.requests == 0 {
 			delete(k.inFlight, key)
 		}
 		switch overtaken := flight.writes != writes; {

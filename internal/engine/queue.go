@@ -110,7 +110,8 @@ func (q *fairQueue) add(key reconcile.Request, priority int, delay time.Duration
 		}
 		return
 	default:
-		if item.priority = max(item.priority, priority); delay > 0 && item.due.Before(due) {
+		item.priority = max(item.priority, priority)
+		if delay > 0 && item.due.Before(due) {
 			return
 		}
 		item.timer.Stop()
@@ -178,7 +179,8 @@ func (q *fairQueue) GetWithPriority() (key reconcile.Request, priority int, shut
 	}
 	namespace := heap.Pop(&q.turns).(*namespaceQueue)
 	item := heap.Pop(&namespace.ready).(*queued)
-	if namespace.running++; len(namespace.ready) > 0 {
+	namespace.running++
+	if len(namespace.ready) > 0 {
 		q.turns.place(namespace)
 	}
 	delete(q.pending, item.key)

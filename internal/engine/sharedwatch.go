@@ -61,7 +61,8 @@ func typedSource(scheme *runtime.Scheme, informer func(context.Context) (cache.I
 			return list, nil
 		},
 		WatchFuncWithContext: func(context.Context, metav1.ListOptions) (events watch.Interface, _ error) {
-			if events, listed = listed, nil; events == nil {
+			events, listed = listed, nil
+			if events == nil {
 				return nil, apierrors.NewResourceExpired("the subscription has ended")
 			}
 			return events, nil

@@ -59,7 +59,8 @@ func (r *chartRun) describe(ctx context.Context, chart *helmv1.HelmChartProxy, s
 		if step.effect.Problem != "" || step.after == nil && (!step.uninstalls || r.findCluster(step.cluster()) == nil) {
 			continue
 		}
-		if started++; started > maxRendered && !r.question.Details {
+		started++
+		if started > maxRendered && !r.question.Details {
 			step.effect.Unknown = fmt.Sprintf("only %d Clusters are compared without --details", maxRendered)
 			if text := "HelmChartProxy " + chart.Name + " may delete claims in further Clusters; see --details."; step.uninstalls && !slices.Contains(r.losses, text) {
 				r.losses = append(r.losses, text)
@@ -127,7 +128,8 @@ func (r *chartRun) newRequest(ctx context.Context, step *releaseStep) (request h
 		request.KubernetesVersion = controlPlane.DesiredVersion()
 	}
 	err = r.content.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(cluster.Name)}, secret)
-	if request.Kubeconfig = secret.Data[credentials.KubeconfigKey]; r.question.Charts.Route != nil {
+	request.Kubeconfig = secret.Data[credentials.KubeconfigKey]
+	if r.question.Charts.Route != nil {
 		request.Kubeconfig = r.question.Charts.Route(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: cluster.Name}, request.Kubeconfig)
 	}
 	return request, client.IgnoreNotFound(err)
@@ -162,7 +164,8 @@ func (s *releaseStep) render(ctx context.Context, program helm.Client, chart *he
 func (s *releaseStep) predictRemoval(ctx context.Context, program helm.Client, request helm.Request) {
 	target := helm.Target{Kubeconfig: request.Kubeconfig, Namespace: request.Predecessor.Namespace, Name: request.Predecessor.Name}
 	rendered, err := program.Render(ctx, helm.Request{Target: target, Source: helm.Source{Namespace: s.before.Namespace}, Removal: true})
-	if s.effect.addClaims(rendered); err != nil {
+	s.effect.addClaims(rendered)
+	if err != nil {
 		s.effect.Notes = append(s.effect.Notes, "The claims of the release cannot be read from here: "+oneLine(err.Error()))
 	}
 }

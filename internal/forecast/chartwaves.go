@@ -55,7 +55,8 @@ func (s *Simulator) playWaves(ctx context.Context, stepper *engine.Stepper, char
 			switch {
 			case release.DeletionTimestamp != nil:
 				s.Store.MustModify(stored, "", func(content map[string]any) { unstructured.RemoveNestedField(content, "metadata", "finalizers") })
-				if step.after = nil; step.before != nil && step.before.DeletionTimestamp == nil {
+				step.after = nil
+				if step.before != nil && step.before.DeletionTimestamp == nil {
 					steps = append(steps, step)
 				}
 			case !charts.Ready(release) && !charts.Failed(release):

@@ -98,7 +98,8 @@ func (v visibility) diff(before, after *unstructured.Unstructured) Change {
 	}
 	d := differ{secret: after.GetKind() == "Secret", byName: v.byName, redactor: plan.RedactorFor(before, after)}
 	d.redactor.EnumMembers = v.texts
-	if d.all = v.all && !d.secret; d.all {
+	d.all = v.all && !d.secret
+	if d.all {
 		d.redactor = plan.Redactor{}
 	}
 	d.compare(userFields(before), userFields(after), "", nil)
@@ -159,7 +160,8 @@ func (d *differ) compare(before, after any, path string, fields []string) {
 	byItem := strings.HasSuffix(path, ".variables") || path == ".spec.patches" || !equality.Semantic.DeepEqual([]any{before, after}, []any{change.From, change.To})
 	// Within the value of a variable, names are values too.
 	byItem = (byItem || d.byName) && d.redactor.Value(append(slices.Clip(fields), "name"), "any") != plan.Redacted
-	if left, right = itemsByName(before), itemsByName(after); !byItem || left == nil || right == nil || !sameOrder(before, after, left, right) {
+	left, right = itemsByName(before), itemsByName(after)
+	if !byItem || left == nil || right == nil || !sameOrder(before, after, left, right) {
 		d.changes = append(d.changes, change)
 		return
 	}

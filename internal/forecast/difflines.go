@@ -142,7 +142,8 @@ func (f FieldChange) linesOf(value any) []string {
 func nextCommon(a, b []string) (i, j int) {
 	for distance := 1; distance < min(len(a)+len(b), maxDistance); distance++ {
 		for i = max(0, distance-len(b)+1); i <= min(distance, len(a)-1); i++ {
-			if j = distance - i; a[i] == b[j] && (i == j || slices.Equal(a[i:min(i+2, len(a))], b[j:min(j+2, len(b))])) {
+			j = distance - i
+			if a[i] == b[j] && (i == j || slices.Equal(a[i:min(i+2, len(a))], b[j:min(j+2, len(b))])) {
 				return i, j
 			}
 		}

@@ -74,11 +74,13 @@ func (o etcdOperator) Operate(_ context.Context, operation plan.Operation) error
 	var c *workloadCluster
 	switch operation := operation.(type) {
 	case etcd.MoveLeader:
-		if c = o.simulator.clusters[operation.Cluster]; c != nil {
+		c = o.simulator.clusters[operation.Cluster]
+		if c != nil {
 			err = c.members.MoveLeader(operation.To.ID)
 		}
 	case etcd.RemoveMember:
-		if c = o.simulator.clusters[operation.Cluster]; c != nil {
+		c = o.simulator.clusters[operation.Cluster]
+		if c != nil {
 			err = c.members.Remove(operation.Member.ID, o.simulator.now)
 		}
 	default:

@@ -38,7 +38,8 @@ func (s *Simulator) reconcileInfrastructure(cluster *clusterv1.Cluster) error {
 	}
 	existing := object.Unstructured
 	if refersTo(cluster.Spec.InfrastructureRef, hostClusterKind) {
-		if existing = s.acceptEndpoint(cluster, object); existing == nil {
+		existing = s.acceptEndpoint(cluster, object)
+		if existing == nil {
 			return nil
 		}
 	} else if host, _ := object.Endpoint(); host == "" {

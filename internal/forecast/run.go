@@ -64,14 +64,16 @@ func (s *Simulator) Run(ctx context.Context) error {
 		if err := s.round(ctx); err != nil {
 			return err
 		}
-		if s.idle = s.changeCount() == before; !s.idle {
+		s.idle = s.changeCount() == before
+		if !s.idle {
 			idle = 0
 			s.now = s.now.Add(cmp.Or(s.options.RoundDuration, defaultRoundDuration))
 			continue
 		}
 		next := s.nextDue()
 		if next.IsZero() || next.Sub(s.now) > maxIdle || idle >= maxIdle {
-			if idle = 0; s.skipToProof() || s.skipToOpening() {
+			idle = 0
+			if s.skipToProof() || s.skipToOpening() {
 				continue
 			}
 			return nil
@@ -151,7 +153,8 @@ func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) erro
 			return ctx.Err()
 		}
 		created = append(created, createdMachines(last.result.Applied)...)
-		if s.reconciles[key] = last; len(last.result.Applied) < largeBatch {
+		s.reconciles[key] = last
+		if len(last.result.Applied) < largeBatch {
 			break
 		}
 	}

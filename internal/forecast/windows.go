@@ -158,7 +158,8 @@ func (s *Simulator) addWindows(forecast *ClassForecast, policies []maintenancev1
 	for _, cluster := range s.clusterObjects() {
 		key := client.ObjectKeyFromObject(cluster).String()
 		if gate := windows.Of(policies, cluster, s.options.Start); gate.Closed && disrupted[key] {
-			if warnings = append(warnings, awaitedWindow{gate, cluster}.warning()); gate.Opens.IsZero() {
+			warnings = append(warnings, awaitedWindow{gate, cluster}.warning())
+			if gate.Opens.IsZero() {
 				forecast.Held = append(forecast.Held, key)
 			}
 		}

@@ -148,7 +148,8 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	}
 	encrypted := a.encryption.ensure(self, nodes, current, a.settings.MTU)
 	tunnels := a.ensureTunnels(encrypted.Plain, current)
-	if result.Tunnels = tunnels.Used; tunnels.Err != nil {
+	result.Tunnels = tunnels.Used
+	if tunnels.Err != nil {
 		problems = append(problems, tunnels.Err.Error())
 	}
 	if current, err = currentRoutes(); err != nil { // ensureTunnels has tried routes, and may have replaced a device
@@ -188,7 +189,8 @@ func (a *agent) writeCNIConfiguration(self node, tunnelMTU int, gate string, res
 	if err != nil {
 		return err
 	}
-	if mtu = cmp.Or(tunnelMTU, mtu); tunnelMTU > 0 && len(self.PodCIDRs) > 1 {
+	mtu = cmp.Or(tunnelMTU, mtu)
+	if tunnelMTU > 0 && len(self.PodCIDRs) > 1 {
 		mtu = max(mtu, minimumMTU6)
 	}
 	content, err := conflist(self.PodCIDRs, mtu, gate)

@@ -40,7 +40,8 @@ type verdict struct {
 }
 
 func (v *verdict) note(problem string) {
-	if v.contrary++; problem == v.problem {
+	v.contrary++
+	if problem == v.problem {
 		v.contrary = 0
 	} else if v.contrary >= roundsToFail || problem == "" && v.contrary >= roundsToPass {
 		*v = verdict{problem: problem}
@@ -88,9 +89,11 @@ func (c *checker) run(ctx context.Context, log *slog.Logger, policies *enforcer,
 		r := c.try(ctx, !c.guessed || c.dnsWorked || time.Since(started) < guessLimit)
 		r.dnsPolicy, r.obstacle = policies.onDNS(), filter.obstacle()
 		before := c.problem
-		if c.judge(r, time.Since(started)); c.problem != before {
+		c.judge(r, time.Since(started))
+		if c.problem != before {
 			log.Warn(cmp.Or(c.problem, "Services and DNS work again"))
-			if report(c.problem); c.problem != "" && r.service != nil {
+			report(c.problem)
+			if c.problem != "" && r.service != nil {
 				resyncProxy() // for rules that were lost while no agent had a copy
 			}
 		}
@@ -106,10 +109,12 @@ func (c *checker) run(ctx context.Context, log *slog.Logger, policies *enforcer,
 func (c *checker) try(ctx context.Context, withDNS bool) (r round) {
 	service := sync.OnceValue(func() error { return reachService(ctx, c.service) })
 	early := time.AfterFunc(checkTimeout/4, func() { _ = service() })
-	if r.dns = errNotTried; withDNS {
+	r.dns = errNotTried
+	if withDNS {
 		r.dns = c.resolver.check(ctx)
 	}
-	if early.Stop(); r.dns != nil {
+	early.Stop()
+	if r.dns != nil {
 		r.service = service()
 	}
 	_, r.proxy = proxyMode(ctx)
@@ -122,7 +127,8 @@ func (c *checker) judge(r round, uptime time.Duration) {
 		return
 	}
 	c.serviceWorked, c.dnsWorked = c.serviceWorked || r.service == nil, c.dnsWorked || r.dns == nil
-	if c.proxySilent++; !errors.Is(r.proxy, context.DeadlineExceeded) {
+	c.proxySilent++
+	if !errors.Is(r.proxy, context.DeadlineExceeded) {
 		c.proxySilent = 0
 	}
 	late, silent := uptime > startGrace, errors.Is(r.dns, errNoAnswer)

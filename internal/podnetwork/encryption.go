@@ -40,7 +40,8 @@ type encryptionOptions struct {
 
 func (o *encryptionOptions) register(f *flag.FlagSet) {
 	f.Func("encryption", "off, optional or required; all need the right to publish a key", func(mode string) error {
-		if o.mode = mode; !slices.Contains([]string{encryptionOff, encryptionOptional, encryptionRequired}, mode) {
+		o.mode = mode
+		if !slices.Contains([]string{encryptionOff, encryptionOptional, encryptionRequired}, mode) {
 			return errors.New("use off, optional or required")
 		}
 		return nil
@@ -105,7 +106,8 @@ func (e *encryptor) ensure(self node, nodes []node, current []route, mtu int) en
 	}
 	state.Routes = plan.routes(link, e.sizes.size)
 	silent, allAnswer := e.sizes.unanswered()
-	if state.Problems = append(state.Problems, silent...); len(silent) > 0 {
+	state.Problems = append(state.Problems, silent...)
+	if len(silent) > 0 {
 		state.Silent = slices.Min(silent)
 	}
 	switch {

@@ -97,7 +97,8 @@ func startPublisher(ctx context.Context, client *rest.RESTClient, log *slog.Logg
 				failures = 0
 				continue
 			}
-			if failures++; failures%60 == 3 { // the right comes a moment after the agent
+			failures++
+			if failures%60 == 3 { // the right comes a moment after the agent
 				log.Warn("cannot publish the node's key; retrying", "error", err)
 			}
 			time.Sleep(time.Second)

@@ -69,7 +69,8 @@ func planEncryption(self node, required bool, nodes []node) encryptionPlan {
 			p.Peers = append(p.Peers, plannedPeer{end, key, ranges[n.Name], n.WireGuard.MTU, used})
 			continue
 		}
-		if p.Complete = false; used {
+		p.Complete = false
+		if used {
 			p.Closed = append(p.Closed, ranges[n.Name]...)
 		}
 	}

@@ -47,7 +47,8 @@ func (p *sizePath) tick() (sizes []int) {
 		p.endRound()
 	}
 	p.wait--
-	if p.asked = p.wait < 0; !p.asked {
+	p.asked = p.wait < 0
+	if !p.asked {
 		return nil
 	}
 	sizes = []int{p.limit}
@@ -64,13 +65,15 @@ func (p *sizePath) endRound() {
 	largest := min(p.largest, p.limit)
 	p.largest, p.wait = 0, idleTicks
 	if largest == 0 {
-		if p.silent++; p.silent < roundsToReport {
+		p.silent++
+		if p.silent < roundsToReport {
 			p.wait = 0
 		}
 		return
 	}
 	p.heard, p.silent = true, 0
-	if p.smaller++; largest >= p.size || p.smaller >= roundsToReport {
+	p.smaller++
+	if largest >= p.size || p.smaller >= roundsToReport {
 		p.size, p.smaller = largest, 0
 	} else {
 		p.wait = 0
@@ -138,7 +141,8 @@ func (p *sizeProber) unanswered() (problems []string, all bool) {
 	defer p.mu.Unlock()
 	all = true
 	for _, way := range p.paths {
-		if all = all && way.answers(); way.silent >= roundsToReport {
+		all = all && way.answers()
+		if way.silent >= roundsToReport {
 			problems = append(problems, fmt.Sprintf("node %s does not answer through WireGuard: allow UDP port %d between %s and %s",
 				way.other.Name, wireGuardPort, way.own.Address, way.other.Address))
 		}
@@ -170,11 +174,13 @@ func (p *sizeProber) receive(packet []byte, from netip.Addr) {
 	switch message, ok := way.decode(packet); {
 	case !ok || len(packet) < len(head)+2:
 	case message&probeAnswer != 0:
-		if way.largest = max(way.largest, int(binary.BigEndian.Uint16(packet[len(head):]))); way.silent > 0 {
+		way.largest = max(way.largest, int(binary.BigEndian.Uint16(packet[len(head):])))
+		if way.silent > 0 {
 			way.wait = 0
 		}
 	default:
-		if p.send(way, binary.BigEndian.AppendUint16(head, uint16(len(packet)+packetHeaders(from)))); way.silent > 0 {
+		p.send(way, binary.BigEndian.AppendUint16(head, uint16(len(packet)+packetHeaders(from))))
+		if way.silent > 0 {
 			way.wait = 0 // the other agent has just started
 		}
 	}

@@ -45,7 +45,8 @@ func hostPortChains(table *nftables.Table, pods []localPod) []chainWithRules {
 		for _, port := range pod.Ports {
 			protocol, known := protocolNumbers[corev1.Protocol(strings.ToUpper(port.Protocol))]
 			host, err := netip.ParseAddr(port.HostIP)
-			if host = host.Unmap(); !known || port.HostIP != "" && (err != nil || host.Is6() != v6) {
+			host = host.Unmap()
+			if !known || port.HostIP != "" && (err != nil || host.Is6() != v6) {
 				continue
 			}
 			match := slices.Concat(portBetween(protocol, int32(port.HostPort), int32(port.HostPort)), toNode)

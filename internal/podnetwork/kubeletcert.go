@@ -73,7 +73,8 @@ func runKubeletCertificate(ctx context.Context, args []string, getenv func(strin
 		if state != last {
 			log.Info(state)
 		}
-		if last = state; err == nil || errors.Is(err, errOwnCertificate) {
+		last = state
+		if err == nil || errors.Is(err, errOwnCertificate) {
 			retry = certificateRetryMin
 		} else {
 			pause, retry = retry, min(2*retry, certificateRetryMax)

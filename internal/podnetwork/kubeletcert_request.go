@@ -103,7 +103,8 @@ func (k *certificateKeeper) obtain(ctx context.Context, pair tls.Certificate, ad
 	if err != nil {
 		return nil, err
 	}
-	if k.request, k.requestedFor = request.Name, wanted; len(request.Status.Certificate) > 0 {
+	k.request, k.requestedFor = request.Name, wanted
+	if len(request.Status.Certificate) > 0 {
 		return request.Status.Certificate, nil
 	}
 	state := "it waits for approval by the management cluster"

@@ -87,7 +87,8 @@ func (b *balancer) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		next := balancerResync
 		s, err := b.read(ctx)
-		if b.ready.Store(err == nil); err == nil {
+		b.ready.Store(err == nil)
+		if err == nil {
 			err = b.write(ctx, s.now, planBalancer(s))
 		}
 		if err != nil && !errors.Is(err, context.Canceled) {

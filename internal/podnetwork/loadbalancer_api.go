@@ -38,7 +38,8 @@ func (b *balancer) read(ctx context.Context) (s balancerState, _ error) {
 	if err := limited(b.api.Get()).Resource("services").Do(ctx).Into(services); err != nil {
 		return s, fmt.Errorf("list Services: %w", err)
 	}
-	if s.services = services.Items; !slices.ContainsFunc(s.services, func(service corev1.Service) bool { return isBalanced(&service) }) {
+	s.services = services.Items
+	if !slices.ContainsFunc(s.services, func(service corev1.Service) bool { return isBalanced(&service) }) {
 		return s, nil
 	}
 	if err := limited(b.api.Get()).Resource("nodes").Do(ctx).Into(nodes); err != nil {

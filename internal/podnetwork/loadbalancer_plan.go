@@ -134,7 +134,8 @@ func (s balancerState) judge(service *corev1.Service, holders map[string]string)
 			holders[name], held[name] = serviceKey(service), true
 		}
 	}
-	if v.held = slices.Sorted(maps.Keys(held)); v.reason != "" {
+	v.held = slices.Sorted(maps.Keys(held))
+	if v.reason != "" {
 		return v
 	}
 	v.addresses, v.reason, v.message = s.addressesOf(service), reasonServed, "the Service answers on the addresses of the Nodes"

@@ -74,7 +74,8 @@ func (p *path) message() (message probe) {
 }
 
 func (p *path) receive(message probe, throughTunnel bool) {
-	if p.requiredThere = message&probeRequired != 0; !p.leads() {
+	p.requiredThere = message&probeRequired != 0
+	if !p.leads() {
 		p.chosen = message&probeChosen != 0
 	}
 	switch answer := message&probeAnswer != 0; {
@@ -101,13 +102,15 @@ func (p *path) tick() bool {
 func (p *path) endRound() {
 	direct, tunnel := p.directAnswered, p.tunnelAnswered
 	p.directAnswered, p.tunnelAnswered, p.wait = false, false, idleTicks
-	if p.silent++; tunnel {
+	p.silent++
+	if tunnel {
 		p.silent = 0
 	}
 	p.contrary++
 	switch decides := p.leads() && !p.required && !p.requiredThere; {
 	case decides && !p.chosen && tunnel && !direct:
-		if p.wait = 0; p.contrary >= roundsToTunnel {
+		p.wait = 0
+		if p.contrary >= roundsToTunnel {
 			p.chosen, p.contrary = true, 0
 		}
 	case decides && p.chosen && direct:

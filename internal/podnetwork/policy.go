@@ -101,7 +101,8 @@ func (e *enforcer) run(ctx context.Context, interval time.Duration, changed func
 		case <-time.After(wait):
 		}
 		start := time.Now()
-		if e.reconcile(ctx); *e.last.Load() != before {
+		e.reconcile(ctx)
+		if *e.last.Load() != before {
 			changed()
 		}
 		time.Sleep(min(2*time.Since(start), time.Second)) // joins the changes of a busy cluster
@@ -156,7 +157,8 @@ func (e *enforcer) apply(ctx context.Context, policies []*networkingv1.NetworkPo
 	if e.pods == nil {
 		e.pods = watchAll(ctx, e.client, "/api/v1", "pods", &corev1.Pod{}, e.wake)
 		e.namespaces = watchAll(ctx, e.client, "/api/v1", "namespaces", &corev1.Namespace{}, e.wake)
-		if e.withoutFib = !kernelAccepts(ifForged); e.withoutFib {
+		e.withoutFib = !kernelAccepts(ifForged)
+		if e.withoutFib {
 			e.log.Warn("without the kernel module nft_fib_inet, a new Pod can forge its source address until it has its rules")
 		}
 	}

@@ -240,13 +240,15 @@ func (w *tableWriter) deleteUnused(used map[string]bool) {
 }
 
 func (w *tableWriter) queued(weight int) {
-	if w.weight += weight; w.weight >= w.limit {
+	w.weight += weight
+	if w.weight >= w.limit {
 		w.commit()
 	}
 }
 
 func (w *tableWriter) commit() {
-	if w.weight = 0; w.err == nil {
+	w.weight = 0
+	if w.err == nil {
 		w.err = w.conn.Flush()
 	}
 }

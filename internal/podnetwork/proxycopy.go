@@ -48,7 +48,8 @@ func copyTable(id tableID, table attributes) (*tableCopy, error) {
 		tableID: id, handle: string(table.get(tableHandle)), comment: table.only(tableComment), chains: map[string]attributes{}, rules: map[string][]attributes{},
 	}
 	add := func(list []attributes, object attributes) []attributes {
-		if c.size += len(object); c.size > copyLimit {
+		c.size += len(object)
+		if c.size > copyLimit {
 			return nil
 		}
 		return append(list, object)

@@ -34,7 +34,8 @@ func (a *agent) repair(self node, result *reconcileResult) error {
 	for _, own := range self.PodCIDRs {
 		v6 := own.Addr().Is6()
 		changed, err := ensureHostPorts(v6, pods)
-		if problem = errors.Join(problem, err); changed {
+		problem = errors.Join(problem, err)
+		if changed {
 			result.FilterChanges++
 		}
 		switch on, err := keepForwarding(v6, self, links); {

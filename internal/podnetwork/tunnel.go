@@ -112,7 +112,8 @@ func (a *agent) ensureTunnels(nodes []node, current []route) (state tunnelState)
 			direct, tunneled := routeVia(single(other.directAddress()), other.Address), routeVia(other.Pods, other.tunnelAddress())
 			// The kernel accepts only a neighbor as a gateway.
 			neighbor := a.settings.Mode == modeAuto && (installed[direct] || applyChange(change{opReplace, direct}) == nil)
-			if state.Routes = append(state.Routes, entrance); neighbor {
+			state.Routes = append(state.Routes, entrance)
+			if neighbor {
 				state.Routes = append(state.Routes, direct)
 			}
 			known[pair{own, other}] = true

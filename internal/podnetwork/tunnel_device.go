@@ -129,7 +129,8 @@ func ensureAddresses(device netlink.Link, fam int, own tunnelEnd) error {
 		// The kernel must not choose this one as a source: in IPv4 the scope prevents that, in IPv6 a preferred lifetime of 0.
 		{IPNet: netlink.NewIPNet(own.directAddress().AsSlice()), Scope: unix.RT_SCOPE_HOST, ValidLft: math.MaxUint32},
 	} {
-		if address.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE; slices.ContainsFunc(have, address.Equal) {
+		address.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE
+		if slices.ContainsFunc(have, address.Equal) {
 			continue
 		}
 		if err := netlink.AddrReplace(device, &address); err != nil {

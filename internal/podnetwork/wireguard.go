@@ -151,7 +151,8 @@ func setAddresses(link netlink.Link, want []netlink.Addr) error {
 	}
 	var errs []error
 	for _, address := range want {
-		if address.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE; !slices.ContainsFunc(have, address.Equal) {
+		address.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE
+		if !slices.ContainsFunc(have, address.Equal) {
 			errs = append(errs, netlink.AddrReplace(link, &address))
 		}
 	}

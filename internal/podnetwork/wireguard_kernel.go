@@ -52,7 +52,8 @@ func (k kernelDriver) read() (wireGuardConfig, error) {
 		}
 		for _, item := range device.items(unix.WGDEVICE_A_PEERS) {
 			var key wireGuardKey
-			if copy(key[:], item.get(unix.WGPEER_A_PUBLIC_KEY)); config.Peers[key] == nil {
+			copy(key[:], item.get(unix.WGPEER_A_PUBLIC_KEY))
+			if config.Peers[key] == nil {
 				config.Peers[key] = &wireGuardPeer{Endpoint: parseSocketAddress(item.get(unix.WGPEER_A_ENDPOINT))}
 			}
 			for _, block := range item.items(unix.WGPEER_A_ALLOWEDIPS) {

@@ -43,7 +43,8 @@ func (s *Server) volumes(ctx context.Context, key client.ObjectKey) ([]Volume, e
 		for _, e := range volumeops.List(machine) {
 			volume := Volume{Name: e.Name, Claim: e.Claim, Machine: e.Machine, State: e.State, Released: e.Released, Copy: e.Copy, Saved: e.Saved}
 			if note := notes.Claims[e.Claim]; e.InUse() {
-				if volume.Missing = note.Missing; note.Bytes > 0 && !note.Missing {
+				volume.Missing = note.Missing
+				if note.Bytes > 0 && !note.Missing {
 					volume.Size = volumes.Size(note.Bytes)
 				}
 			}

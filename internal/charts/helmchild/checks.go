@@ -71,7 +71,8 @@ func (o *operation) prepareCRDs() error {
 	if err != nil || len(changed) == 0 {
 		return err
 	}
-	if o.objects.outdated = changed; !o.Options.Upgrade.CRDs {
+	o.objects.outdated = changed
+	if !o.Options.Upgrade.CRDs {
 		return nil
 	}
 	for _, one := range changed {

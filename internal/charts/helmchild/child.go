@@ -104,7 +104,8 @@ func (o *operation) watchMemory() {
 	debug.SetMemoryLimit(o.Limits.Memory * 3 / 4)
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	for range time.Tick(50 * time.Millisecond) {
-		if metrics.Read(samples); samples[0].Value.Uint64()-samples[1].Value.Uint64() > uint64(o.Limits.Memory) {
+		metrics.Read(samples)
+		if samples[0].Value.Uint64()-samples[1].Value.Uint64() > uint64(o.Limits.Memory) {
 			fmt.Fprintln(os.Stderr, runner.OutOfMemory)
 			os.Exit(1) // the chart would continue to grow during an unlock
 		}

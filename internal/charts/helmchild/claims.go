@@ -144,7 +144,8 @@ func (c *objects) Delete(list kube.ResourceList, policy metav1.DeletionPropagati
 	if err != nil {
 		return &kube.Result{}, []error{err}
 	}
-	if c.spared, list = append(c.spared, spared...), list.Difference(spared); len(list) == 0 {
+	c.spared, list = append(c.spared, spared...), list.Difference(spared)
+	if len(list) == 0 {
 		return &kube.Result{}, nil
 	}
 	return c.Client.Delete(list, policy)

@@ -84,7 +84,8 @@ type deletions struct {
 
 func (d *deletions) Delete(list kube.ResourceList, policy metav1.DeletionPropagation) (*kube.Result, []error) {
 	result, failures := d.objects.Delete(list, policy)
-	if d.failure = errors.Join(failures...); d.failure == nil {
+	d.failure = errors.Join(failures...)
+	if d.failure == nil {
 		d.done = append(d.done, list...)
 	}
 	return result, failures

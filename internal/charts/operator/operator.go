@@ -46,7 +46,8 @@ func (j *Jobs) Operate(_ context.Context, operation plan.Operation) error {
 		return true
 	}, func(ctx context.Context) func(**charts.Job) {
 		chart, err := j.call(ctx, run)
-		if next.Ended, next.Chart = time.Now(), chart; err == nil {
+		next.Ended, next.Chart = time.Now(), chart
+		if err == nil {
 			next.Err, next.Failures = nil, 0
 		} else if next.Err = helm.WithReason(helm.ReasonReleaseFailed, err); next.Failed() {
 			next.Failures++

@@ -66,7 +66,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := reader.Get(ctx, key, cluster); err != nil || !isConcerned(cluster) {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; !authorities.Pending(cluster) || suspended(cluster) != nil {
+	s.Cluster = cluster
+	if !authorities.Pending(cluster) || suspended(cluster) != nil {
 		return s, nil
 	}
 	progress, err := authorities.ProgressOf(cluster)
@@ -106,10 +107,12 @@ func confirmProgress(ctx context.Context, reader engine.Reader, s *Snapshot) err
 
 func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress) error {
 	controlPlane, problem, err := rotation.ReadControlPlane(ctx, reader, s.Cluster)
-	if s.Problem = problem; controlPlane == nil {
+	s.Problem = problem
+	if controlPlane == nil {
 		return err
 	}
-	if s.ControlPlanePaused, _ = lifecycle.Paused(nil, controlPlane); s.ControlPlanePaused {
+	s.ControlPlanePaused, _ = lifecycle.Paused(nil, controlPlane)
+	if s.ControlPlanePaused {
 		return nil
 	}
 	s.ControlPlaneVersion, s.ControlPlaneReplicas = controlPlane.Spec.Version, int(ptr.Deref(controlPlane.Spec.Replicas, 1))
@@ -121,7 +124,8 @@ func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progres
 		return err
 	}
 	workload, err := observeWorkload(ctx, reader, s.Cluster, progress, pairs)
-	if s.Workload = plan.Observed(workload, err, s.Now); publish(*s, progress) != nil {
+	s.Workload = plan.Observed(workload, err, s.Now)
+	if publish(*s, progress) != nil {
 		return nil
 	}
 	// The cache may lack a Machine or a mark, and the next step would lock that Machine out. New Machines may lack their label.

@@ -57,7 +57,8 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s Snapshot) (K
 	if authority == nil {
 		return observed, nil
 	}
-	if observed.StaleOwner = staleOwner(s, authority); observed.StaleOwner != "" {
+	observed.StaleOwner = staleOwner(s, authority)
+	if observed.StaleOwner != "" {
 		return observed, nil
 	}
 	pair, err := credentials.PairFromSecret(authority, credentials.ClusterCA, s.Now)

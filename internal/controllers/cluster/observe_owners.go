@@ -63,7 +63,8 @@ func (o *ownersObserver) observe(ctx context.Context, reader engine.Reader, key 
 		o.forget(key)
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = family.Cluster; s.Cluster.DeletionTimestamp != nil {
+	s.Cluster = family.Cluster
+	if s.Cluster.DeletionTimestamp != nil {
 		return s, nil
 	}
 	if family.ControlPlane, err = observeReferenced(ctx, reader, roleControlPlane, s.Cluster.Spec.ControlPlaneRef, s.Cluster); err != nil {

@@ -36,8 +36,10 @@ func recordFixed(s state) plan.Action {
 
 // nextRecord follows the changes that running nodes allow.
 func nextRecord(s state) (record fixed.Record, known bool) {
-	if record, known = fixed.Of(s.Cluster); !known {
-		if record, known = firstRecord(s); !known {
+	record, known = fixed.Of(s.Cluster)
+	if !known {
+		record, known = firstRecord(s)
+		if !known {
 			return record, false
 		}
 	}
@@ -60,7 +62,8 @@ func firstRecord(s state) (record fixed.Record, agrees bool) {
 		return record, false
 	}
 	network, endpoint, running := s.Cluster.Spec.ClusterNetwork, s.Cluster.Spec.ControlPlaneEndpoint, s.Uploaded.Networking
-	if agrees = running == nil; !agrees {
+	agrees = running == nil
+	if !agrees {
 		// kubectl replace drops the default ranges together with the record.
 		if builtin.ClassOf(s.Cluster) != "" {
 			if len(network.Pods.CIDRBlocks) == 0 && running.PodSubnet != "" {

@@ -84,7 +84,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := reader.Get(ctx, key, cluster); err != nil {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; hold(cluster) != nil {
+	s.Cluster = cluster
+	if hold(cluster) != nil {
 		return s, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
@@ -145,7 +146,8 @@ func (v survey) listLabelled(ctx context.Context, kinds []schema.GroupVersionKin
 	var group sync.WaitGroup
 	for i, kind := range kinds {
 		var listed bool
-		if answers[i], listed = v.labelled[kind]; !listed {
+		answers[i], listed = v.labelled[kind]
+		if !listed {
 			group.Go(func() { answers[i].objects, answers[i].err = v.list(ctx, kind, client.HasLabels{addons.Label}) })
 		}
 	}

@@ -82,7 +82,8 @@ func decide(s Snapshot) plan.Decision {
 		recheck = min(recheck, cmp.Or(next.recheck, recheck))
 	}
 	// The report comes first: without it, nothing would remove the objects of a Cluster that loses its selection.
-	if actions = slices.Concat(writeReport(s.Cluster, report), actions, refused, healing); len(actions) > 0 {
+	actions = slices.Concat(writeReport(s.Cluster, report), actions, refused, healing)
+	if len(actions) > 0 {
 		return plan.Act("ChangingAddons", "", actions...)
 	}
 	if open := report.In(addons.Queued, addons.Changing, addons.Lacking); len(open) > 0 {

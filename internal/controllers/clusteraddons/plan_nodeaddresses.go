@@ -43,7 +43,8 @@ func (a addon) leaveNodeAddresses(loss plan.Loss) (actions []plan.Action) {
 	controller := only(ours, func(object metav1.PartialObjectMetadata) bool {
 		return !strings.HasPrefix(object.Kind, "ValidatingAdmissionPolicy")
 	})
-	if actions = a.deleteAll(controller, reason, loss); len(actions) > 0 {
+	actions = a.deleteAll(controller, reason, loss)
+	if len(actions) > 0 {
 		return actions
 	}
 	for _, service := range a.NodeBalancing.Served {

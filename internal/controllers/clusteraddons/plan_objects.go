@@ -115,7 +115,8 @@ func (a addon) deleteAll(objects []metav1.PartialObjectMetadata, reason string, 
 			continue
 		}
 		action := plan.Delete{Ref: plan.RefTo(live.GroupVersionKind(), &live), Takes: loss, Reason: reason, NoEvent: !runsPods(live.Kind)}
-		if action.Ref.Cluster = a.cluster; addons.Shared(live.Kind) {
+		action.Ref.Cluster = a.cluster
+		if addons.Shared(live.Kind) {
 			action.ResourceVersion = live.ResourceVersion
 		}
 		actions = append(actions, action)

@@ -51,7 +51,8 @@ func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
 	decided.Recheck = plan.Earliest(decided.Recheck, s.Variables.RecheckAt, progress.Proven)
 	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
 	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
-	if result.Warning = progress.Warning; mistakes != "" {
+	result.Warning = progress.Warning
+	if mistakes != "" {
 		result.Warning = plan.Warning{Reason: clusterv1.HasMistakesReason, Message: mistakes}
 	}
 	return result

@@ -36,7 +36,8 @@ type progress struct {
 
 // newProgress decides which Clusters get the current revision.
 func newProgress(s Snapshot) (p progress) {
-	if p.revision, p.err = (topology.Revision{Class: s.Class, Templates: s.Templates}).Name(); p.err != nil {
+	p.revision, p.err = (topology.Revision{Class: s.Class, Templates: s.Templates}).Name()
+	if p.err != nil {
 		return p
 	}
 	rollout := waves.Rollout[Cluster]{
@@ -59,7 +60,8 @@ func newProgress(s Snapshot) (p progress) {
 		case cluster.Paused && assigned != p.revision:
 			m.Stage = waves.Later
 		case assigned != p.revision && !slices.Contains(recorded, assigned): // new, or from another class
-			if fresh = append(fresh, cluster); waves.Recorded(s.Class, m.Name) {
+			fresh = append(fresh, cluster)
+			if waves.Recorded(s.Class, m.Name) {
 				m.Stage = waves.Unknown
 			}
 		case assigned != p.revision && done != "" && done != assigned:
@@ -70,13 +72,15 @@ func newProgress(s Snapshot) (p progress) {
 		case done != p.revision || m.Unhealthy:
 			m.Stage = waves.Changing
 		}
-		if rollout.Members = append(rollout.Members, m); assigned != p.revision && m.Stage != waves.Done {
+		rollout.Members = append(rollout.Members, m)
+		if assigned != p.revision && m.Stage != waves.Done {
 			p.changed--
 		}
 	}
 	rollout.Limits.Most = maxAssignments
 	p.Step, p.err = rollout.Step(), rollout.Limits.Err
-	if p.Next = append(fresh, p.Next...); p.Left == 0 {
+	p.Next = append(fresh, p.Next...)
+	if p.Left == 0 {
 		p.Holding = slices.DeleteFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused })
 	}
 	return p

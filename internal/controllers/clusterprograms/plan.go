@@ -54,7 +54,8 @@ func Plan(s Snapshot) plan.Plan[Status] {
 		} else {
 			failed = append(failed, fmt.Sprintf("cannot get %s: %s", build.Need, build.Output))
 		}
-		if build.Cluster = plan.RefTo(kind, s.Cluster); !build.Running && (build.Supplied || s.Now.Sub(build.Ended) >= retryInterval) {
+		build.Cluster = plan.RefTo(kind, s.Cluster)
+		if !build.Running && (build.Supplied || s.Now.Sub(build.Ended) >= retryInterval) {
 			actions = append(actions, plan.Operate{System: nodeimages.System, Operation: build, Reason: "machines wait for it"})
 		}
 	}

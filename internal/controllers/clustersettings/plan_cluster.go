@@ -62,7 +62,8 @@ func PlanCluster(s ClusterSnapshot) plan.Plan[ClusterStatus] {
 	case paused:
 		decided = plan.Wait(clusterv1.PausedReason, why)
 	case len(actions) > 0:
-		if decided = plan.Act("Applying", "", actions...); s.LastFailure != nil && s.LastFailure.Count > 5 {
+		decided = plan.Act("Applying", "", actions...)
+		if s.LastFailure != nil && s.LastFailure.Count > 5 {
 			refusal = cmp.Or(refusal, errors.New(s.LastFailure.Message))
 		}
 	case errors.Is(refusal, errSiteUnknown):

@@ -56,7 +56,8 @@ func isFromClass(object *unstructured.Unstructured) bool {
 func currentTemplates(s *Snapshot) []*contract.Object {
 	current := []*contract.Object{s.ControlPlaneMachines}
 	for _, workers := range s.Workers {
-		if current = append(current, workers.Bootstrap); workers.Deployment != nil {
+		current = append(current, workers.Bootstrap)
+		if workers.Deployment != nil {
 			current = append(current, workers.Infrastructure)
 		}
 	}

@@ -141,7 +141,8 @@ func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
 	if s.Gate.Closed {
 		found.AdvanceIncomplete(input.Existing)
 	}
-	if found.hook = nextHook(s, found.Upgrade); found.hook != nil {
+	found.hook = nextHook(s, found.Upgrade)
+	if found.hook != nil {
 		found.Hold(input.Existing, "the control plane gets its next version after the hooks of extensions")
 		input.Draft = isNew(s.Cluster)
 	}
@@ -164,7 +165,8 @@ func decideChanges(c *changes, wanted topology.Objects) plan.Decision {
 	if problem := takenName(c.Snapshot, wanted.Workers); problem != "" {
 		return plan.Block(clusterv1.ReconcileFailedReason, problem).RecheckAt(c.Now.Add(unwatchedRecheck))
 	}
-	switch c.planAll(wanted); {
+	c.planAll(wanted)
+	switch {
 	case len(c.actions) > 0:
 		return plan.Act("ApplyingClusterClass", "", c.actions...)
 	case !c.upgrade.Complete():

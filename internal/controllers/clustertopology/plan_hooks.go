@@ -139,7 +139,8 @@ func (q sequence) beforeStep() *hooks.Step {
 		return cmp.Or(q.heldByAnnotation(), q.call(hooks.BeforeClusterUpgrade, q.before(current, q.target), after))
 	}
 	after := q.with(hooks.AfterControlPlaneUpgrade)
-	if after.step = q.next; q.route.WorkersStopAt(q.next) {
+	after.step = q.next
+	if q.route.WorkersStopAt(q.next) {
 		after = after.with(hooks.BeforeWorkersUpgrade, hooks.AfterWorkersUpgrade)
 	}
 	return q.call(hooks.BeforeControlPlaneUpgrade, q.before(current, q.next), after)

@@ -41,7 +41,8 @@ func choiceOfNodes(s Snapshot, crowded string) string {
 			names = append(names, node.Name+" "+node.Status.NodeInfo.BootID)
 		}
 	}
-	if slices.Sort(names); len(names) == 0 {
+	slices.Sort(names)
+	if len(names) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, names)))

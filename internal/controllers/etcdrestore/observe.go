@@ -156,7 +156,8 @@ func (o observer) observeQuorum(ctx context.Context, reader engine.Reader, s *Sn
 		return err
 	}
 	s.Members = o.systems.Inspect(ctx, newState(*s).controlPlanes)
-	if s.Unattended = isLossProven(newState(*s)) && o.systems.Unattended(ctx, s.Cluster); !s.Unattended {
+	s.Unattended = isLossProven(newState(*s)) && o.systems.Unattended(ctx, s.Cluster)
+	if !s.Unattended {
 		return nil
 	}
 	return o.observeProposal(ctx, reader, s, restore.Request{})

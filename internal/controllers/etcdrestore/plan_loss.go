@@ -72,7 +72,8 @@ func addDisks(s state, request restore.Request, proposal *restore.Proposal) {
 		}
 		// After a total loss, the Machine may be from a backup that is older than its volumes.
 		if isTotalLoss(*proposal, request) || volumes.HasData(machine) {
-			if proposal.Disks = append(proposal.Disks, machine.Name); state == restore.Silent {
+			proposal.Disks = append(proposal.Disks, machine.Name)
+			if state == restore.Silent {
 				proposal.Silent = append(proposal.Silent, machine.Name)
 			}
 		}
@@ -102,7 +103,8 @@ func giveUpDisks(s state, list []*clusterv1.Machine) (actions []plan.Action) {
 func pendingVolumes(s state, record restore.Record) *restore.Volumes {
 	var pending restore.Volumes
 	if s.last != nil && s.last.Volumes != nil {
-		if pending = *s.last.Volumes; s.last.Step == restore.Done {
+		pending = *s.last.Volumes
+		if s.last.Step == restore.Done {
 			pending.Since = 0
 		}
 	}
@@ -144,7 +146,8 @@ func strandedClaims(s state) *restore.Volumes {
 	slices.Sort(all)
 	size := 0
 	for _, claim := range slices.Compact(all) {
-		if size += len(claim); size > maxClaimBytes {
+		size += len(claim)
+		if size > maxClaimBytes {
 			pending.More++
 		} else {
 			pending.Claims = append(pending.Claims, claim)

@@ -57,7 +57,8 @@ func answer(s state) plan.Decision {
 // begin writes the record only if the whole snapshot can be read.
 func begin(s state, proposal restore.Proposal, request string) plan.Decision {
 	record := restore.Record{Proposal: proposal, ID: s.Now.Unix(), Request: request, Step: restore.Fencing, Since: s.Now.UTC().Truncate(time.Second)}
-	if record.Notes = nil; s.last != nil {
+	record.Notes = nil
+	if s.last != nil {
 		record.ID = max(record.ID, s.last.ID+1)
 	}
 	record.Volumes = pendingVolumes(s, record)

@@ -38,7 +38,8 @@ type state struct {
 func newState(snapshot Snapshot) state {
 	s := state{Snapshot: snapshot}
 	s.request, _ = restore.RequestOf(s.Cluster)
-	if s.last, s.lost = restore.RecordOf(s.Cluster); restore.InProgress(s.Cluster) {
+	s.last, s.lost = restore.RecordOf(s.Cluster)
+	if restore.InProgress(s.Cluster) {
 		s.running = s.last
 	}
 	for _, machine := range s.Machines {

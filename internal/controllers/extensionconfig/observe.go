@@ -43,7 +43,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, nil
 	}
 	authority, err := readAuthority(ctx, reader, config)
-	if s.Authority = plan.Observed(string(authority), err, s.Now); err == nil && bytes.Equal(authority, config.Spec.ClientConfig.CABundle) {
+	s.Authority = plan.Observed(string(authority), err, s.Now)
+	if err == nil && bytes.Equal(authority, config.Spec.ClientConfig.CABundle) {
 		discovery := runtimev1.ExtensionHandler{Name: config.Name, RequestHook: runtimev1.GroupVersionHook{Hook: string(hooks.Discovery)}}
 		s.Discovery = extensions.Ask[hooks.DiscoveryResponse](reader, hooks.HandlerOf(config, discovery), nil)
 	}

@@ -73,7 +73,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs cha
 	if err != nil {
 		return s, fmt.Errorf("list charts, Clusters and releases: %w", err)
 	}
-	if s.Chart, s.Targets = chart, pair(chart, clusters.Items, releases.Items); chart.DeletionTimestamp != nil {
+	s.Chart, s.Targets = chart, pair(chart, clusters.Items, releases.Items)
+	if chart.DeletionTimestamp != nil {
 		return s, nil
 	}
 	for i, t := range s.Targets {
@@ -92,11 +93,13 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs cha
 		return reader.APIReader().Get(ctx, key, into, engine.Watched())
 	}
 	content, err := charts.ReadContent(key.Namespace, chart.Spec.ReleaseSettings, get)
-	if s.Resolves = jobs != nil && chart.Spec.Archive == nil; s.Resolves && err == nil {
+	s.Resolves = jobs != nil && chart.Spec.Archive == nil
+	if s.Resolves && err == nil {
 		s.Job = jobs.Job(plan.RefTo(charts.ChartKind, chart))
 		s.Source, err = charts.NewSource(key.Namespace, chart.Spec.ReleaseSettings, get)
 	}
-	if s.ContentDigest = content.Digest; err != nil {
+	s.ContentDigest = content.Digest
+	if err != nil {
 		s.ContentProblem = err.Error()
 	}
 	renderValues(ctx, reader, chart, s.Targets)

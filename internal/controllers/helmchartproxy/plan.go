@@ -32,7 +32,8 @@ func Plan(s Snapshot) plan.Plan[helmv1.HelmChartProxyStatus] {
 	var warning plan.Warning
 	decided, active := decide(s, &warning)
 	planned := plan.New(decided, status(s, decided.Outcome))
-	if planned.Warning = warning; len(decided.Actions) > 0 {
+	planned.Warning = warning
+	if len(decided.Actions) > 0 {
 		return planned
 	}
 	if decided.Outcome.Kind != plan.Converged {
@@ -137,8 +138,10 @@ func askRepository(s Snapshot, planned *plan.Plan[helmv1.HelmChartProxyStatus]) 
 	}
 	run, due := resolution(s), s.Now
 	if s.Job.Of(run) {
-		if run.Attempt, due = s.Job.Attempts, s.Job.Ended.Add(versionRecheck); s.Job.Failed() {
-			if planned.Warning = (plan.Warning{Reason: helmv1.ChartVersionUnknownReason, Message: s.Job.Err.Message, Key: "version"}); !known {
+		run.Attempt, due = s.Job.Attempts, s.Job.Ended.Add(versionRecheck)
+		if s.Job.Failed() {
+			planned.Warning = (plan.Warning{Reason: helmv1.ChartVersionUnknownReason, Message: s.Job.Err.Message, Key: "version"})
+			if !known {
 				due = s.Job.RetryAt()
 			}
 		} else if isWithdrawn(s) {

@@ -34,7 +34,8 @@ func desiredSpec(s Snapshot, t Target) helmv1.HelmReleaseProxySpec {
 	}
 	if t.Release != nil && t.Release.Spec.ChartDigest != "" && !charts.Failed(t.Release) { // a version that is packed again is no upgrade
 		kept := spec
-		if kept.ChartDigest = t.Release.Spec.ChartDigest; charts.Mark(kept) == charts.Mark(t.Release.Spec) {
+		kept.ChartDigest = t.Release.Spec.ChartDigest
+		if charts.Mark(kept) == charts.Mark(t.Release.Spec) {
 			spec = kept
 		}
 	}
@@ -67,11 +68,13 @@ func write(s Snapshot, t Target, inWave bool) []plan.Action {
 	if !metav1.HasAnnotation(wanted.ObjectMeta, helmv1.ReleaseAnnotation) {
 		metav1.SetMetaDataAnnotation(&wanted.ObjectMeta, helmv1.ReleaseAnnotation, records.Encode(charts.Record{Place: charts.PlaceOf(cmp.Or(t.Release, wanted))}))
 	}
-	if delete(wanted.Annotations, helmv1.WaveAnnotation); inWave {
+	delete(wanted.Annotations, helmv1.WaveAnnotation)
+	if inWave {
 		wanted.Annotations[helmv1.WaveAnnotation] = "true"
 	}
 	template := charts.TemplateOf(s.Chart)
-	if delete(wanted.Annotations, charts.TemplateAnnotation); template != "" {
+	delete(wanted.Annotations, charts.TemplateAnnotation)
+	if template != "" {
 		wanted.Annotations[charts.TemplateAnnotation] = template
 	}
 	if t.Release == nil {

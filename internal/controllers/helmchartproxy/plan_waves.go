@@ -64,7 +64,8 @@ func (p *progress) add(s Snapshot, t Target) waves.Stage {
 	case t.Problem != "" && !(t.installed() && charts.Once(t.Release)):
 		p.invalid = append(p.invalid, t)
 	case upToDate, t.Problem != "":
-		if p.current = append(p.current, t); failing {
+		p.current = append(p.current, t)
+		if failing {
 			return waves.Changing
 		}
 		return waves.Done

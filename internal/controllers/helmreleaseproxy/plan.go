@@ -160,7 +160,8 @@ func newRun(s Snapshot, verb charts.Verb) charts.Run {
 func start(s Snapshot, verb charts.Verb, reason string) plan.Decision {
 	run, decided := newRun(s, verb), plan.Act(helmv1.HelmReleasePendingReason, working(verb))
 	if s.Job.Of(run) {
-		if decided.Outcome.Kind = plan.Waiting; s.Job.Failed() {
+		decided.Outcome.Kind = plan.Waiting
+		if s.Job.Failed() {
 			decided = failure(s)
 		} else if s.Job.Err != nil {
 			decided.Outcome.Message = s.Job.Err.Message

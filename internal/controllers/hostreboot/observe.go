@@ -71,7 +71,8 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 	if err := readMachines(ctx, reader, &s, cluster); err != nil || !hasWork(s, cluster) {
 		return s, err
 	}
-	if s.Cluster = cluster.DeepCopy(); hold(cluster) != nil {
+	s.Cluster = cluster.DeepCopy()
+	if hold(cluster) != nil {
 		return s, nil
 	}
 	if run := hostcare.RunOf(cluster); run.Active() && run.Stopped == "" && run.Secret != "" {
@@ -119,7 +120,8 @@ func readMachines(ctx context.Context, reader engine.Reader, s *Snapshot, cluste
 func readPolicies(ctx context.Context, reader engine.Reader, s *Snapshot) error {
 	policies, err := gates.Policies(ctx, reader, s.Cluster.Namespace)
 	gate := windows.Of(policies, s.Cluster, s.Now)
-	if s.Opens = gate.Recheck; gate.Closed {
+	s.Opens = gate.Recheck
+	if gate.Closed {
 		s.Closed = gate.Message
 	}
 	for _, policy := range windows.Selecting(policies, s.Cluster) {

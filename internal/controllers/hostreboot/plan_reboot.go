@@ -80,7 +80,8 @@ func patch(s state, m member) plan.Decision {
 		return s.operate(m, hostcare.Patch{On: m.on(), ID: m.record.PatchID(), Command: s.Command}, "it is drained", m.wait())
 	}
 	record := m.record.At(hostcare.Stopping, s.Now)
-	if record.BootID = m.Report.Value.BootID; machines.IsControlPlane(m.Machine) {
+	record.BootID = m.Report.Value.BootID
+	if machines.IsControlPlane(m.Machine) {
 		record.Step = hostcare.HandingOver
 	}
 	return m.write(record, "it is ready for its reboot")
@@ -136,7 +137,8 @@ func retry(s state, m member) plan.Decision {
 	if record.Attempt >= s.run.Attempt {
 		return m.wait() // the cache does not show the stop yet
 	}
-	if record.Attempt = s.run.Attempt; record.BootID != "" && (!m.Report.OK() || m.Report.Value.BootID != record.BootID) {
+	record.Attempt = s.run.Attempt
+	if record.BootID != "" && (!m.Report.OK() || m.Report.Value.BootID != record.BootID) {
 		return m.write(record.At(hostcare.Away, s.Now), reason)
 	}
 	if cause := cmp.Or(s.Closed, obstacle(m)); cause != "" {

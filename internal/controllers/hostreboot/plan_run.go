@@ -94,7 +94,8 @@ func endRun(s state) plan.Decision {
 // waitFor records a cause, which is empty for a Machine that reports its own progress.
 func waitFor(s state, m member, cause string) plan.Decision {
 	run := s.run
-	if run.Waiting = ""; cause != "" {
+	run.Waiting = ""
+	if cause != "" {
 		run.Waiting = records.Short(fmt.Sprintf("the reboot of Machine %s has to wait: %s", m.Name, cause))
 	}
 	if run.Waiting != s.run.Waiting {

@@ -185,7 +185,8 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 
 // observeOwners reads the Machine and the Cluster.
 func observeOwners(ctx context.Context, reader engine.Reader, s *Snapshot) error {
-	if s.Owner = ownerOf(s.Config); s.Owner == nil || s.Owner.Kind != machineKind.Kind {
+	s.Owner = ownerOf(s.Config)
+	if s.Owner == nil || s.Owner.Kind != machineKind.Kind {
 		return nil
 	}
 	machine := &clusterv1.Machine{}
@@ -296,7 +297,8 @@ func observeToken(ctx context.Context, reader engine.Reader, s *Snapshot) error 
 	switch {
 	case err == nil:
 		s.Token = plan.KnownValue(secret, now)
-		if s.TokenSigned = tokenInUse(*s); !s.TokenSigned {
+		s.TokenSigned = tokenInUse(*s)
+		if !s.TokenSigned {
 			observeSignature(ctx, workload, s)
 		}
 		return nil
@@ -325,7 +327,8 @@ func observeSignature(ctx context.Context, workload client.Reader, s *Snapshot) 
 	if err := workload.Get(ctx, key, information); err != nil {
 		return
 	}
-	if _, s.TokenSigned = information.Data[credentials.Token{ID: currentTokenID(*s)}.SignatureKey()]; !s.TokenSigned {
+	_, s.TokenSigned = information.Data[credentials.Token{ID: currentTokenID(*s)}.SignatureKey()]
+	if !s.TokenSigned {
 		s.ClusterInfo = information
 	}
 }
@@ -446,7 +449,8 @@ func observeControlPlaneVersion(ctx context.Context, reader engine.Reader, s *Sn
 	if err != nil {
 		return fmt.Errorf("read control plane: %w", err)
 	}
-	if s.ControlPlaneVersion = machines.LowestVersion(object.RunningVersions()); s.ControlPlaneVersion == "" {
+	s.ControlPlaneVersion = machines.LowestVersion(object.RunningVersions())
+	if s.ControlPlaneVersion == "" {
 		s.ControlPlaneVersion = object.DesiredVersion()
 	}
 	return nil

@@ -180,10 +180,12 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	}
 	if createsCertificates(s) {
 		all, err := gates.Settings(ctx, reader, key.Namespace)
-		if s.AwaitedSettings = settings.Awaited(all, s.Cluster, controlPlane); err != nil || s.AwaitedSettings != "" {
+		s.AwaitedSettings = settings.Awaited(all, s.Cluster, controlPlane)
+		if err != nil || s.AwaitedSettings != "" {
 			return s, err
 		}
-		if s.AwaitsTurn = engine.AwaitsTurn(reader, s.Cluster); s.AwaitsTurn {
+		s.AwaitsTurn = engine.AwaitsTurn(reader, s.Cluster)
+		if s.AwaitsTurn {
 			return s, nil
 		}
 	}

@@ -122,7 +122,8 @@ func observeDefaults(s Snapshot, secret *corev1.Secret, certificate *Certificate
 	}
 	// Another controller would remove the key again.
 	writable := !ptr.Deref(secret.Immutable, false) && (metav1.GetControllerOf(secret) == nil || metav1.IsControlledBy(secret, s.ControlPlane))
-	if certificate.Defaults = hardening.ModeOf(entry); certificate.Defaults == hardening.Off && writable && takesDefaults(s) {
+	certificate.Defaults = hardening.ModeOf(entry)
+	if certificate.Defaults == hardening.Off && writable && takesDefaults(s) {
 		certificate.IncompleteVersion = secret.ResourceVersion
 	}
 }
@@ -179,7 +180,8 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 		s.Kubeconfig.Missing = true
 		return nil, nil
 	}
-	if s.Kubeconfig.StaleOwner = staleOwner(*s, secret); s.Kubeconfig.StaleOwner != "" {
+	s.Kubeconfig.StaleOwner = staleOwner(*s, secret)
+	if s.Kubeconfig.StaleOwner != "" {
 		return nil, nil
 	}
 	orphaned := needsOwner(*s, secret)

@@ -51,7 +51,8 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	key := client.ObjectKeyFromObject(s.Cluster)
 	workload, err := reader.Workloads().Reader(ctx, key)
 	probe := reader.Workloads().Probe(key)
-	if s.LastContact = probe.LastSuccess; s.LastContact.IsZero() {
+	s.LastContact = probe.LastSuccess
+	if s.LastContact.IsZero() {
 		s.LastContact = probe.Since
 	}
 	if err != nil {

@@ -81,7 +81,8 @@ func updateAddons(s *state) *plan.Decision {
 	}
 	actions := updateKubeProxy(s.Snapshot)
 	dns, problem := updateCoreDNS(s.Snapshot)
-	if actions = append(actions, dns...); len(actions) > 0 {
+	actions = append(actions, dns...)
+	if len(actions) > 0 {
 		return cmp.Or(waitForAddonImages(s), new(plan.Act("UpdatingAddons", "", actions...)))
 	}
 	return problem

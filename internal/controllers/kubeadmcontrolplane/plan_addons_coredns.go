@@ -75,7 +75,8 @@ func nextCoreDNSUpgrade(s Snapshot) (*coreDNSUpgrade, *plan.Decision) {
 	running := addons.TagOf(image)
 	from, tag := tagVersion(running), dns.ImageTag
 	if tag == "" {
-		if tag = coreDNSVersions[kubernetesMinor(s)]; tag == "" || (from != nil && tagVersion(tag).LessThan(from)) {
+		tag = coreDNSVersions[kubernetesMinor(s)]
+		if tag == "" || (from != nil && tagVersion(tag).LessThan(from)) {
 			tag = running
 		}
 	}

@@ -85,7 +85,8 @@ func expiryReason(s *state, machine *machineState) string {
 func certificatesDue(s *state, machine *machineState) (expires, due time.Time) {
 	expires, known := machineExpiry(s, machine)
 	days := s.ControlPlane.Spec.Rollout.Before.CertificatesExpiryDays
-	if due = expires.Add(-time.Duration(days) * day); !known || days <= 0 || !due.Before(s.Now) || lastsAsLongAsAuthority(s, expires) {
+	due = expires.Add(-time.Duration(days) * day)
+	if !known || days <= 0 || !due.Before(s.Now) || lastsAsLongAsAuthority(s, expires) {
 		return expires, time.Time{}
 	}
 	return expires, due

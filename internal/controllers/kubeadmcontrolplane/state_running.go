@@ -48,7 +48,8 @@ func (s *state) asRunning() *state {
 	}
 	running, controlPlane, objects, wanted := *s, *s.ControlPlane, s.Objects[model.Name], s.ControlPlane.Spec.KubeadmConfigSpec
 	config := withoutAdditions(withCurrentDefaults(model, objects.Config.Spec, wanted), wanted)
-	if config.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery; !joinsAsControlPlane(objects.Config) {
+	config.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
+	if !joinsAsControlPlane(objects.Config) {
 		config.JoinConfiguration = wanted.JoinConfiguration
 	}
 	controlPlane.Spec.Version, controlPlane.Spec.KubeadmConfigSpec = model.Spec.Version, config

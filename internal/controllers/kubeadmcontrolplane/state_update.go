@@ -25,7 +25,8 @@ func (s *state) deriveUpdate(machine *machineState) {
 	strategy := strategyFor(s, machine)
 	outside := machine.update.Step == "" && healing.RecordOf(machine).Step == "" &&
 		(s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
-	if machine.needsCorrection = needsCorrection(s, machine); machine.needsCorrection {
+	machine.needsCorrection = needsCorrection(s, machine)
+	if machine.needsCorrection {
 		strategy = inplace.Only
 	}
 	if strategy != inplace.Replace && !outside && s.observed {

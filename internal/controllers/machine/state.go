@@ -66,12 +66,15 @@ func newState(snapshot Snapshot) state {
 	if machine.Status.Deletion != nil {
 		started = *machine.Status.Deletion
 	}
-	if s.update = inplace.RecordOf(machine); drainsForUpdate(machine) {
+	s.update = inplace.RecordOf(machine)
+	if drainsForUpdate(machine) {
 		s.needsNodeCleanup, started.NodeDrainStartTime = true, metav1.NewTime(s.update.Since)
 	}
 	drainTimeout := machine.Spec.Deletion.NodeDrainTimeoutSeconds
-	if s.care = hostcare.RecordOf(machine); s.care.Step == hostcare.Draining && !s.deleting {
-		if started.NodeDrainStartTime = metav1.NewTime(s.care.Since); s.care.Maintenance {
+	s.care = hostcare.RecordOf(machine)
+	if s.care.Step == hostcare.Draining && !s.deleting {
+		started.NodeDrainStartTime = metav1.NewTime(s.care.Since)
+		if s.care.Maintenance {
 			drainTimeout = nil // its user takes the end of the drain as proof
 		}
 	}

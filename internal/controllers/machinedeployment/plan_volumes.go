@@ -81,7 +81,8 @@ func nextStep(s state) machines.RolloutStep {
 	}
 	room := s.replicas
 	for i, set := range s.sets {
-		if step.Replicas[i] = kept[set.UID]; set != s.newSet {
+		step.Replicas[i] = kept[set.UID]
+		if set != s.newSet {
 			room -= max(set.state.Replicas, set.state.Machines, set.state.StatusReplicas)
 		}
 	}

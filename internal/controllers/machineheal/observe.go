@@ -79,7 +79,8 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 	if !slices.ContainsFunc(s.Machines, func(m Machine) bool { return m.Unkept || !m.KeepAt.IsZero() || !m.suspectFrom(s.Now).IsZero() }) {
 		return s, nil
 	}
-	if s.Cluster = cluster.DeepCopy(); restore.InProgress(cluster) || !slices.ContainsFunc(s.Machines, s.suspects) {
+	s.Cluster = cluster.DeepCopy()
+	if restore.InProgress(cluster) || !slices.ContainsFunc(s.Machines, s.suspects) {
 		return s, nil
 	}
 	if workloads := reader.Workloads(); workloads != nil {

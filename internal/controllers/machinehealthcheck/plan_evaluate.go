@@ -172,7 +172,8 @@ func checkMachineConditions(s Snapshot, t target) target {
 		}
 		since := latest(condition.LastTransitionTime.Time, notBefore)
 		problem := fmt.Sprintf("condition %s is %s since %s", condition.Type, condition.Status, timestamp(condition.LastTransitionTime.Time))
-		if t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyMachineReason, problem); t.health == unhealthy {
+		t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyMachineReason, problem)
+		if t.health == unhealthy {
 			return t
 		}
 	}
@@ -203,7 +204,8 @@ func checkNodeConditions(s Snapshot, node *Node, t target) target {
 			since = latest(since, notReadySince(s, t.machine))
 		}
 		problem := fmt.Sprintf("condition %s of Node %s is %s since %s", watched.Type, node.Name, watched.Status, timestamp(since))
-		if t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyNodeReason, problem); t.health == unhealthy {
+		t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyNodeReason, problem)
+		if t.health == unhealthy {
 			return t
 		}
 	}

@@ -80,7 +80,8 @@ func preflight(s state) *plan.Decision {
 		}
 	}
 	builtIn := s.template.InfrastructureRef.Kind == "DockerMachinePool" || s.template.InfrastructureRef.Kind == "DevMachinePool"
-	if checks.WindowClosed = s.Gate.Closed; s.Gate.Closed && builtIn { // other providers use the version of the spec
+	checks.WindowClosed = s.Gate.Closed
+	if s.Gate.Closed && builtIn { // other providers use the version of the spec
 		checks.Version = machines.PoolVersion(running, checks.Version, checks.MachineVersions)
 	}
 	return checks.Run(s.Cluster)

@@ -270,7 +270,8 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 	}
 	repairs := last >= 0 && !routes[0].HasFailed() && routes[0].From.Version == routes[0].To.Version
 	if problem != nil && !repairs {
-		if problem.Outcome.Reason = clusterv1.InPlaceUpdatingReason; problem.Outcome.Kind == plan.Blocked {
+		problem.Outcome.Reason = clusterv1.InPlaceUpdatingReason
+		if problem.Outcome.Kind == plan.Blocked {
 			problem.Outcome.Reason = inplace.NotPossibleReason
 		}
 		return *problem

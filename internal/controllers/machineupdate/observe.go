@@ -81,7 +81,8 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 	if err := reader.Get(ctx, clusterKey, cluster); err != nil {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; hold(s) != nil || record.Step == inplace.Starting || record.Step == inplace.Unknown {
+	s.Cluster = cluster
+	if hold(s) != nil || record.Step == inplace.Starting || record.Step == inplace.Unknown {
 		return s, nil
 	}
 	secret := &corev1.Secret{}

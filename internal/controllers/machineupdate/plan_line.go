@@ -87,7 +87,8 @@ func (l line) next() (names []string) {
 		if machine.Spec.Version == version || staging.Ended && staging.Version == version {
 			continue
 		}
-		if names = append(names, machine.Name); len(names) == maxStagings {
+		names = append(names, machine.Name)
+		if len(names) == maxStagings {
 			break
 		}
 	}

@@ -116,7 +116,8 @@ func callExtension(s state) plan.Decision {
 // interrupt is for an extension that is not known to be at work: the next call may be the one that restarts the machine.
 func interrupt(s state, step hooks.Step) plan.Decision {
 	record := s.record
-	if record.Interrupted, record.Detail = true, ""; step.Failed {
+	record.Interrupted, record.Detail = true, ""
+	if step.Failed {
 		record.Problem = records.Short(step.Message)
 	}
 	return s.write(record, "the permission to restart it has expired")

@@ -73,7 +73,8 @@ func (o observer) readClusters(ctx context.Context, s *Snapshot) error {
 			return fmt.Errorf("read the control plane of Cluster %s: %w", cluster.Name, err)
 		}
 		c := Cluster{Cluster: cluster, ControlPlane: controlPlane, Version: cmp.Or(cluster.Spec.Topology.Version, controlPlane.DesiredVersion())}
-		if c.Target = targetOf(s.Policy.Spec.PatchVersions.Versions, c.Version); c.Target == "" {
+		c.Target = targetOf(s.Policy.Spec.PatchVersions.Versions, c.Version)
+		if c.Target == "" {
 			s.Others = append(s.Others, cluster)
 			continue
 		}

@@ -45,7 +45,8 @@ func Plan(s Snapshot) plan.Plan[maintenancev1.MaintenancePolicyStatus] {
 		decided = p.decide(s.Policy.Name)
 	}
 	result := plan.New(decided.RecheckAt(plan.Earliest(p.recheck, p.Proven, gate.Recheck)), newStatus(s, gate, invalid, decided.Outcome, p.pending))
-	if result.Warning = p.Warning; len(p.obstacles) > 0 {
+	result.Warning = p.Warning
+	if len(p.obstacles) > 0 {
 		result.Warning = plan.Warning{Reason: p.obstacles[0].Reason, Message: sentence(p.obstacles[0])}
 	}
 	return result

@@ -68,7 +68,8 @@ func (p *planner) decide() plan.Decision {
 	if survey == nil { // a plan cannot distinguish the two
 		survey = p.survey()
 	}
-	if actions = append(survey, actions...); len(actions) == 0 {
+	actions = append(survey, actions...)
+	if len(actions) == 0 {
 		return plan.Converge("NothingDue")
 	}
 	return plan.Act("ApplyingPolicy", "", actions...)

@@ -26,7 +26,8 @@ type turn struct {
 }
 
 func (t *turn) add(since time.Time) {
-	if t.count++; since.After(t.latest) {
+	t.count++
+	if since.After(t.latest) {
 		t.latest = since
 	}
 }

@@ -84,7 +84,8 @@ func newState(snapshot Snapshot) *state {
 	searched := s.Search.Inputs == s.nextSearch().Inputs
 	for _, c := range s.claims {
 		own, found := volumes.NotesOf(c.machine).Claims[c.name]
-		if c.note = own; !found {
+		c.note = own
+		if !found {
 			c.note = noted[c.name]
 			c.note.Missing = false // that was another disk
 		}

@@ -76,7 +76,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	if err := reader.Get(ctx, engine.Key{Namespace: key.Namespace, Name: task.Spec.ClusterName}, cluster); err != nil {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; volumetasks.RecordOf(task).Step.Ended() && !missesPods(task, s.Now) || hold(s) != nil {
+	s.Cluster = cluster
+	if volumetasks.RecordOf(task).Step.Ended() && !missesPods(task, s.Now) || hold(s) != nil {
 		return s, nil
 	}
 	policies, list, tasks := &storagev1.VolumePolicyList{}, &clusterv1.MachineList{}, &storagev1.VolumeTaskList{}
@@ -115,7 +116,8 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 	list(claims, namespace)
 	list(pods, namespace)
 	list(budgets, namespace)
-	if list(nodes); err != nil {
+	list(nodes)
+	if err != nil {
 		return w, err
 	}
 	w = Workload{Volumes: all.Items, Claims: claims.Items, Pods: pods.Items, Budgets: budgets.Items, Nodes: nodes.Items, Residents: map[string][]corev1.Pod{}}

@@ -43,7 +43,8 @@ func (s *state) keepBarePods() *plan.Decision {
 			secret.Data[pod.Name], _ = json.Marshal(successorOf(pod)) // it was JSON before
 		}
 	}
-	if maps.Copy(secret.Data, s.keptPods()); len(secret.Data) == len(s.keptPods()) {
+	maps.Copy(secret.Data, s.keptPods())
+	if len(secret.Data) == len(s.keptPods()) {
 		return nil
 	}
 	return s.act("", plan.Apply{Object: plan.Intent(secretKind, secret), MayCreate: true, Cluster: s.clusterKey(),

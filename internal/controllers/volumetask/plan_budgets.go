@@ -50,7 +50,8 @@ func (s *state) awaitHandOver() *plan.Decision {
 
 // checkBudgets returns nil if all Pods may stop together, and notes in the record whether that breaks a budget.
 func (s *state) checkBudgets() *plan.Decision {
-	if s.record.Forced = s.isRestore(); s.isRestore() || !s.stopsPods() {
+	s.record.Forced = s.isRestore()
+	if s.isRestore() || !s.stopsPods() {
 		return nil
 	}
 	byPolicy := s.isBackup() || s.Task.Labels[volumetasks.CreatorLabel] == volumetasks.ByPolicy

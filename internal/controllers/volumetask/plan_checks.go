@@ -86,7 +86,8 @@ func (s *state) localVolume(claim *corev1.PersistentVolumeClaim) *corev1.Persist
 
 // companion returns another local claim of the Pods, which must move or be saved at the same moment; nil if there is none.
 func (s *state) companion() *corev1.PersistentVolumeClaim {
-	if s.findUsers(); s.spec.Action != storagev1.Move && (!s.isBackup() || s.record.Consistency == storagev1.ConsistencyNone) {
+	s.findUsers()
+	if s.spec.Action != storagev1.Move && (!s.isBackup() || s.record.Consistency == storagev1.ConsistencyNone) {
 		return nil
 	}
 	for _, pod := range s.users {
@@ -230,7 +231,8 @@ func (s *state) checkCommands() *plan.Decision {
 
 // lastPass adds the commands of a backup to the job, or the limit of its pause.
 func (s *state) lastPass() (run volumetasks.Run, problem string) {
-	if run.Verb = volumetasks.LastPass; s.record.Consistency == storagev1.ConsistencyFreeze {
+	run.Verb = volumetasks.LastPass
+	if s.record.Consistency == storagev1.ConsistencyFreeze {
 		s.limitFreeze(&run)
 	}
 	if s.record.Consistency != storagev1.ConsistencyCommands {

@@ -171,7 +171,8 @@ func (s *state) clean() *plan.Decision {
 	if running := cmp.Or(s.returnCordon(), s.dropKeepers(), s.await(publish, plan.Nothing, "verifying the backup")); running != nil {
 		return running
 	}
-	if s.record.Problem = records.Short(cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning)); s.Job.Err != "" {
+	s.record.Problem = records.Short(cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning))
+	if s.Job.Err != "" {
 		return s.end(volumetasks.Failed)
 	}
 	return s.end(volumetasks.Succeeded)

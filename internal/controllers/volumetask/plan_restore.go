@@ -140,7 +140,8 @@ func (s *state) adopt(found volumetasks.Result) {
 	for i := range s.record.Volumes {
 		v := &s.record.Volumes[i]
 		from := found.BackupFor(s.spec, *v)
-		if v.From = from.ID; v.Old.Spec.ClaimRef.UID != "" {
+		v.From = from.ID
+		if v.Old.Spec.ClaimRef.UID != "" {
 			continue
 		}
 		v.Old.Spec.StorageClassName, v.Old.Spec.Capacity, v.Old.Spec.AccessModes = from.StorageClass, from.Capacity, from.AccessModes

@@ -106,7 +106,8 @@ func (s *state) runAlone() *plan.Decision {
 	if running := s.await(volumetasks.Run{Verb: verb}, plan.Nothing, doing); running != nil {
 		return running
 	}
-	if s.record.Figures, s.record.Problem = s.Job.Figures, records.Short(cmp.Or(s.Job.Err, s.Job.Warning)); s.Job.Err != "" {
+	s.record.Figures, s.record.Problem = s.Job.Figures, records.Short(cmp.Or(s.Job.Err, s.Job.Warning))
+	if s.Job.Err != "" {
 		return s.end(volumetasks.Failed)
 	}
 	return s.end(volumetasks.Succeeded)

@@ -188,7 +188,8 @@ func (s *state) lack(node *corev1.Node) string {
 		for _, name := range slices.Sorted(maps.Keys(requests)) {
 			sum := used[name]
 			sum.Add(requests[name])
-			if used[name] = sum; sum.Cmp(node.Status.Allocatable[name]) > 0 {
+			used[name] = sum
+			if sum.Cmp(node.Status.Allocatable[name]) > 0 {
 				lack = fmt.Sprintf("has too little %s for Pod %s", name, pod.Name)
 			}
 		}

@@ -87,7 +87,8 @@ func (s *state) manifest(v volumetasks.Volume, of side) *corev1.PersistentVolume
 		return nil
 	}
 	volume := v.Old.DeepCopy()
-	if volume.APIVersion, volume.Kind, volume.UID = "v1", volumeKind.Kind, ""; of == newCopy {
+	volume.APIVersion, volume.Kind, volume.UID = "v1", volumeKind.Kind, ""
+	if of == newCopy {
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, selectedNode, s.record.Target.Node)
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, volumes.SwitchedAnnotation, s.record.Since.Format(time.RFC3339))
 		setFolder(volume, v.Folder)
@@ -210,7 +211,8 @@ func (s *state) removeCopies(of side) *plan.Decision {
 	for _, v := range s.record.Volumes {
 		if keeper := s.keeper(v, of); keeper != nil {
 			patch := s.patch(keeper, plan.PatchOperation{Op: "add", Path: "/spec/persistentVolumeReclaimPolicy", Value: "Delete"}, "its machine does not answer")
-			if patch.Takes = losses.OfCopy(volumes.FolderOf(keeper), s.liveVolume(v)); !losses.Allowed(patch.Takes) {
+			patch.Takes = losses.OfCopy(volumes.FolderOf(keeper), s.liveVolume(v))
+			if !losses.Allowed(patch.Takes) {
 				loss = patch.Takes
 			}
 			drop, handOver = append(drop, s.detach(keeper, "its folder is removed")...), append(handOver, patch)

@@ -99,7 +99,8 @@ func (b s3Bucket) list(ctx context.Context, dir string) (names []string, _ error
 		if object.Err != nil {
 			return nil, explainS3Error(object.Err)
 		}
-		if names = append(names, fmt.Sprintf("%.255s", strings.TrimPrefix(object.Key, b.prefix+dir))); len(names) > maxFiles {
+		names = append(names, fmt.Sprintf("%.255s", strings.TrimPrefix(object.Key, b.prefix+dir)))
+		if len(names) > maxFiles {
 			return nil, errTooMany
 		}
 	}

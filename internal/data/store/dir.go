@@ -50,7 +50,8 @@ func (d Dir) sizes(ctx context.Context, below string) (map[string]int64, error) 
 	sizes, used := map[string]int64{}, 0
 	err := d.store.call(ctx, func(ctx context.Context, progress func()) error {
 		return d.store.files.walk(ctx, d.path+below, func(path string, size int64) error {
-			if used += len(path) + 32; used > maxDirBytes {
+			used += len(path) + 32
+			if used > maxDirBytes {
 				return errTooMany
 			}
 			if name, inside := strings.CutPrefix(path, d.path); inside && fs.ValidPath(name) {

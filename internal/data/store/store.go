@@ -99,7 +99,8 @@ func (s *Store) Survey(ctx context.Context, cluster types.NamespacedName) (list 
 			continue
 		}
 		info, size, err := s.readInfo(ctx, dir, name)
-		switch total += size; {
+		total += size
+		switch {
 		case errors.Is(err, fs.ErrNotExist): // it has just expired
 		case errors.Is(err, ErrDamaged):
 			damaged = append(damaged, err)

@@ -70,7 +70,8 @@ func (j *job) backup(ctx context.Context) error {
 	s.onReport = func(report protocol.VolumeReport) { j.progress(report.Done) }
 	frozen := j.Record.Consistency == storagev1.ConsistencyFreeze
 	for _, r := range s.repositories {
-		if r.mayAdd = true; !s.Last || j.Record.Consistency == storagev1.ConsistencyNone || frozen {
+		r.mayAdd = true
+		if !s.Last || j.Record.Consistency == storagev1.ConsistencyNone || frozen {
 			r.removeLeftovers(ctx)
 		}
 	}
@@ -101,7 +102,8 @@ func (j *job) runFrozen(ctx context.Context, machine string, s session) (protoco
 	}
 	var paused atomic.Pointer[protocol.Pause]
 	s.onReport = func(report protocol.VolumeReport) {
-		if j.progress(report.Done); report.Pause.Pods > 0 {
+		j.progress(report.Done)
+		if report.Pause.Pods > 0 {
 			paused.Store(&report.Pause)
 		}
 	}

@@ -152,7 +152,8 @@ func ignoreMissing(err error) error {
 func policiesFor(ctx context.Context, reader client.Reader, key types.NamespacedName) (own *storagev1.VolumePolicy, all []storagev1.VolumePolicy, _ error) {
 	list, cluster := &storagev1.VolumePolicyList{}, &clusterv1.Cluster{}
 	err := cmp.Or(reader.List(ctx, list, client.InNamespace(key.Namespace)), client.IgnoreNotFound(reader.Get(ctx, key, cluster)))
-	if own = volumetasks.PolicyOf(list.Items, cluster); own != nil && own.Spec.Backups == nil {
+	own = volumetasks.PolicyOf(list.Items, cluster)
+	if own != nil && own.Spec.Backups == nil {
 		own = nil
 	}
 	return own, list.Items, err
@@ -176,7 +177,8 @@ func Find(ctx context.Context, reader client.Reader, cluster types.NamespacedNam
 			read, err = readCatalog(ctx, place, cluster, claim, password)
 		}
 		found := read.backups
-		if failure = cmp.Or(failure, err); err == nil && (len(list) == 0 || len(found) > 0 && found[0].Time.After(list[0].Time)) {
+		failure = cmp.Or(failure, err)
+		if err == nil && (len(list) == 0 || len(found) > 0 && found[0].Time.After(list[0].Time)) {
 			from, list = place, found
 		}
 	}

@@ -63,7 +63,8 @@ func (j *job) transfer(ctx context.Context, source, target access.Node, v volume
 				}
 			},
 		})
-		if received <- err; err != nil || port.Load() == 0 {
+		received <- err
+		if err != nil || port.Load() == 0 {
 			time.AfterFunc(time.Second, cancel) // the sender may have the better explanation
 		}
 	}()
@@ -75,7 +76,8 @@ func (j *job) transfer(ctx context.Context, source, target access.Node, v volume
 			return net.JoinHostPort(target.Address, fmt.Sprint(port.Load()))
 		},
 	})
-	if j.result.Sent += sent.Sent; err == nil {
+	j.result.Sent += sent.Sent
+	if err == nil {
 		return <-received
 	}
 	// The failure of one side breaks the connection of the other. A receiver succeeds without a port if an earlier process has completed the copy.

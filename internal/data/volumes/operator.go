@@ -73,7 +73,8 @@ func (o *Operator) Operate(_ context.Context, operation plan.Operation) error {
 		j := &job{Operator: o, Run: run, began: time.Now()}
 		err := j.adviseOnRoom(j.work(store.Outlast(ctx, j.outage())))
 		return func(state *volumetasks.Job) {
-			if state.Result, state.Took, state.Err = j.result, time.Since(j.began), ""; err != nil {
+			state.Result, state.Took, state.Err = j.result, time.Since(j.began), ""
+			if err != nil {
 				state.Err = records.Short(err.Error())
 			}
 		}

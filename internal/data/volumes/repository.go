@@ -225,7 +225,8 @@ type checkedReader struct {
 func (c *checkedReader) Read(into []byte) (int, error) {
 	count, err := c.from.Read(into)
 	c.sum.Write(into[:count])
-	if c.left -= int64(count); (c.left <= 0 || err != nil) && hex.EncodeToString(c.sum.Sum(nil)) != c.id {
+	c.left -= int64(count)
+	if (c.left <= 0 || err != nil) && hex.EncodeToString(c.sum.Sum(nil)) != c.id {
 		return 0, errors.New("a file was damaged on its way from the machine")
 	}
 	return count, err

@@ -93,7 +93,8 @@ func (j *job) findBackup(ctx context.Context, claim, id string) (none volumetask
 		return none, s, fmt.Errorf("the claim %s has had several volumes, and the last may be empty; choose a backup for --from with: %s", claim, command)
 	}
 	opened, err := openRepository(place, cluster, claim)
-	if s.repositories = []*repository{opened}; err == nil {
+	s.repositories = []*repository{opened}
+	if err == nil {
 		s.Password, err = j.password(ctx, cluster)
 	}
 	return list[at], s, err

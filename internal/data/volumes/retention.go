@@ -68,7 +68,8 @@ func (j *job) afterBackup(ctx context.Context, s session, retention etcdv1.Reten
 			return err
 		}
 		count, err := r.expire(ctx, found, volumetasks.BackupOf(j.Record, j.Record.Volumes[i]), retention)
-		if expired += count; err != nil {
+		expired += count
+		if err != nil {
 			return err
 		}
 	}
@@ -121,7 +122,8 @@ func (j *job) freeSpace(ctx context.Context, s session) error {
 		if now >= last {
 			break
 		}
-		if last, err = now, j.prune(ctx, s, new(firstRound+max(first-now, 0))); errors.Is(err, store.ErrFull) {
+		last, err = now, j.prune(ctx, s, new(firstRound+max(first-now, 0)))
+		if errors.Is(err, store.ErrFull) {
 			j.result.Warning = "the store has no room to repack the data that is partly unused; free " + volumes.Size(firstRound) + " there, and prune again"
 			return j.prune(ctx, s, new(int64(0)))
 		}
@@ -134,7 +136,8 @@ func (j *job) prune(ctx context.Context, s session, maxRepack *int64) error {
 	s.Verb, s.MaxRepack = "prune", maxRepack
 	full := maxRepack != nil && *maxRepack == 0
 	for _, r := range s.repositories {
-		if r.mayAdd, r.mayPrune, r.held = true, true, nil; full {
+		r.mayAdd, r.mayPrune, r.held = true, true, nil
+		if full {
 			r.held = &heldIndex{added: map[string][]byte{}}
 		}
 	}
@@ -159,7 +162,8 @@ type heldIndex struct {
 func (h *heldIndex) add(name string, from io.Reader, size int64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.bytes += size; h.bytes > maxFile/2 {
+	h.bytes += size
+	if h.bytes > maxFile/2 {
 		return errors.New("the index of the repository is too large for a prune without room; enlarge the store")
 	}
 	content, err := io.ReadAll(from)

@@ -82,7 +82,8 @@ func (j *job) run(ctx context.Context, node access.Node, s session) (none protoc
 	routes.HandleFunc(protocol.ResticPath+"{architecture}", j.serveRestic)
 	routes.HandleFunc(protocol.ReportPath, func(_ http.ResponseWriter, r *http.Request) {
 		var report protocol.VolumeReport
-		if _ = json.NewDecoder(io.LimitReader(r.Body, 1<<20)).Decode(&report); report.Ended {
+		_ = json.NewDecoder(io.LimitReader(r.Body, 1<<20)).Decode(&report)
+		if report.Ended {
 			result.Store(&report)
 		} else if s.onReport != nil {
 			s.onReport(report)
@@ -159,7 +160,8 @@ func (j *job) serveRestic(w http.ResponseWriter, r *http.Request) {
 		known = [2]string{hex.EncodeToString(sum.Sum(nil)), path}
 		j.programs.Store(architecture, known)
 	}
-	if w.Header().Set("ETag", known.([2]string)[0]); r.Method == http.MethodGet {
+	w.Header().Set("ETag", known.([2]string)[0])
+	if r.Method == http.MethodGet {
 		_ = copyFile(w, known.([2]string)[1]) // the agent compares the sum
 	}
 }

@@ -47,7 +47,8 @@ func (j *job) survey(ctx context.Context) error {
 		return err
 	}
 	var group errgroup.Group
-	if group.SetLimit(16); j.Spec.Action == storagev1.Move {
+	group.SetLimit(16)
+	if j.Spec.Action == storagev1.Move {
 		group.SetLimit(1)
 	}
 	found := make([]map[string]volumes.Usage, len(j.Run.Machines))

@@ -67,7 +67,8 @@ func (c *Client) Progress(ctx context.Context, caller engine.Caller, hook hooks.
 		return progress
 	}
 	job := c.read(roundKey(hook, object.GetUID()), caller)
-	if progress.Running = job.Running; job.State.handlers == identify(progress.Handlers...) {
+	progress.Running = job.Running
+	if job.State.handlers == identify(progress.Handlers...) {
 		progress.Last = job.State.round
 	}
 	return progress

@@ -74,7 +74,8 @@ type entry struct {
 func New(ctx context.Context, options Options) *Client {
 	c := &Client{ctx: ctx, options: options, calls: jobs.New[string, entry](ctx), labels: map[string]plan.Known[labels.Set]{},
 		enqueue: map[string]func(engine.Key){}}
-	if c.calls.Now = options.Now; options.Start != nil {
+	c.calls.Now = options.Now
+	if options.Start != nil {
 		c.calls.Go = options.Start
 	}
 	c.calls.Subscribe(ctx, func(key string) {

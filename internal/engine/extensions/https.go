@@ -59,7 +59,8 @@ func (h *HTTPS) serverOf(handler hooks.Handler) (*server, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if len(bundle) > 0 {
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(bundle) {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(bundle) {
 			return nil, errors.New("spec.clientConfig.caBundle has no certificate in PEM format")
 		}
 	}

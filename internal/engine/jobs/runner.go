@@ -65,7 +65,8 @@ func (r *Runner[Key, State]) Start(key Key, begin func(*Job[State]) bool, work f
 func (r *Runner[Key, State]) finish(ctx context.Context, key Key, store func(*State)) {
 	var subscribers []subscriber[Key]
 	r.Update(key, func(job *Job[State]) {
-		if job.Running, job.Ended, subscribers = false, r.Now(), r.subscribers; ctx.Err() != nil {
+		job.Running, job.Ended, subscribers = false, r.Now(), r.subscribers
+		if ctx.Err() != nil {
 			delete(r.jobs, key)
 		} else if store != nil {
 			store(&job.State)

@@ -46,7 +46,8 @@ func (p *Slots) free(namespace string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.total--
-	if p.used[namespace]--; p.used[namespace] == 0 {
+	p.used[namespace]--
+	if p.used[namespace] == 0 {
 		delete(p.used, namespace)
 	}
 	close(p.freed)

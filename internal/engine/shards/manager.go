@@ -182,7 +182,8 @@ func (m *Manager) rebalance(ctx context.Context, alive []string, dead map[string
 // shards, which can be assigned to other processes. The next sync releases the others.
 func (m *Manager) releaseShards(ctx context.Context, shards []int) (idle []int) {
 	_ = poll(ctx, time.Second, func(context.Context) error { // a timeout shows in the result
-		if idle = m.drainShards(shards); len(idle) < len(shards) {
+		idle = m.drainShards(shards)
+		if len(idle) < len(shards) {
 			return errReconcilesRunning
 		}
 		return nil

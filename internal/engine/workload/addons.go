@@ -92,7 +92,8 @@ func (l *link) followAddons(timeout time.Duration, report func(addons.View)) {
 	}, func(metav1.Object) bool { return true }, l.addons.signal)
 	for failures, delay := 0, addonRetryMin; ctx.Err() == nil; {
 		found, err := reader.read(ctx, timeout)
-		if failures++; err == nil {
+		failures++
+		if err == nil {
 			failures = 0
 			report(found)
 		} else if forbidden := apierrors.IsForbidden(err); forbidden || failures >= maxAddonFailures {
@@ -126,7 +127,8 @@ func watchAddons(ctx context.Context, start watchStarter, matters func(metav1.Ob
 	for delay := addonRetryMin; ctx.Err() == nil; delay = min(2*delay, addonRetryMax) {
 		began := time.Now()
 		events, err := start(ctx, metav1.ListOptions{})
-		if signal(); err == nil {
+		signal()
+		if err == nil {
 			for event := range events.ResultChan() {
 				if object, ok := event.Object.(metav1.Object); ok && matters(object) {
 					signal()

@@ -39,7 +39,8 @@ func (c *Connections) FailingWebhook(cluster engine.Key, suspected bool) (podadm
 	state := &link.admission
 	state.mu.Lock()
 	defer state.mu.Unlock()
-	if state.suspected = suspected; suspected && !state.running {
+	state.suspected = suspected
+	if suspected && !state.running {
 		state.running = true
 		go link.followAdmission(c.timing.probeInterval, func() { c.events.publish(engine.WorkloadEvent{Cluster: cluster, Addons: true}) })
 	}

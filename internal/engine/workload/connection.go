@@ -131,7 +131,8 @@ func (c *connection) monitor(ctx context.Context, link *link) error {
 		case err == nil:
 			failures = 0
 		default:
-			if failures++; failures >= t.maxProbeFailures {
+			failures++
+			if failures >= t.maxProbeFailures {
 				return err
 			}
 		}

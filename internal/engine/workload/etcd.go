@@ -98,7 +98,8 @@ func (e *etcdClients) view(ctx context.Context, nodes []string) (etcd.View, erro
 			}
 		case l := <-lists:
 			listing = false
-			if view.Members, view.StrayAlarms = l.members, l.strayAlarms; l.err != nil {
+			view.Members, view.StrayAlarms = l.members, l.strayAlarms
+			if l.err != nil {
 				lastErr = l.err
 			} else if !e.settled.Load() { // a list from a kept connection does not show how long a new one takes
 				timeout = time.After(max(time.Since(start), e.timing.etcdMinWait))

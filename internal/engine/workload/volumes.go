@@ -57,7 +57,8 @@ func (c *Connections) StrandedVolumes(cluster engine.Key) (byHost map[string][]v
 	if err != nil {
 		return nil, false
 	}
-	if c.watchVolumes(cluster, link); link.volumes.informer == nil || !link.volumes.informer.HasSynced() {
+	c.watchVolumes(cluster, link)
+	if link.volumes.informer == nil || !link.volumes.informer.HasSynced() {
 		return nil, false
 	}
 	byHost = map[string][]volumes.Volume{}

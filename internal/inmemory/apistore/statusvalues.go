@@ -74,7 +74,8 @@ func replaceFields(current, stated, owned, properties map[string]any, children i
 	result = maps.Clone(current)
 	for name, field := range stated {
 		property := asMap(properties[name])
-		if result[name], ok = replaceValues(current[name], field, asMap(owned["f:"+name]), property); !ok || property == nil {
+		result[name], ok = replaceValues(current[name], field, asMap(owned["f:"+name]), property)
+		if !ok || property == nil {
 			return nil, false
 		}
 	}
@@ -97,7 +98,8 @@ func replaceItems(current, stated []any, owned, listSchema map[string]any, child
 			return nil, false
 		}
 		at += skipped
-		if result[at], ok = replaceValues(current[at], item, fields, asMap(listSchema["items"])); !ok {
+		result[at], ok = replaceValues(current[at], item, fields, asMap(listSchema["items"]))
+		if !ok {
 			return nil, false
 		}
 		at++

@@ -64,7 +64,8 @@ func (s *Store) insert(object *unstructured.Unstructured) *unstructured.Unstruct
 	}
 	object.SetDeletionTimestamp(nil)
 	if object.Object["status"] == nil {
-		if s.schemas.setDefaults(object); object.Object["status"] != nil {
+		s.schemas.setDefaults(object)
+		if object.Object["status"] != nil {
 			s.unsavedStatus[object] = true
 		}
 	}

@@ -85,7 +85,8 @@ func CreateMove(path string, recipients Recipients, move Move) error {
 		if len(text) > maxFileBytes {
 			return fmt.Errorf("%s is too large: %w; move it with --to", describe(object), errMoveTooLarge)
 		}
-		if manifest.Bytes += int64(len(text)); !manifest.withinLimits() {
+		manifest.Bytes += int64(len(text))
+		if !manifest.withinLimits() {
 			return fmt.Errorf("%w: move one namespace or cluster at a time", errMoveTooLarge)
 		}
 		encoded = append(encoded, text)

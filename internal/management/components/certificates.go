@@ -106,7 +106,8 @@ func (c *Components) issueCertificates(ctx context.Context, reader client.Reader
 			continue
 		}
 		for _, config := range clientConfigs(object) {
-			if config["caBundle"] = bundles[from]; bundles[from] == "" {
+			config["caBundle"] = bundles[from]
+			if bundles[from] == "" {
 				return fmt.Errorf("%s %s needs Certificate %s, which is not among the components", object.GetKind(), object.GetName(), from)
 			}
 		}
@@ -181,7 +182,8 @@ func (c *Components) selectedBy(service *unstructured.Unstructured, deployments 
 	selected := c.manager
 	for _, d := range deployments {
 		if labels.SelectorFromValidatedSet(selector).Matches(labels.Set(d.Spec.Template.Labels)) {
-			if selected = d.Name; selected == c.manager {
+			selected = d.Name
+			if selected == c.manager {
 				break
 			}
 		}

@@ -94,7 +94,8 @@ func (c *Components) identify() error {
 		return fmt.Errorf("its label %s is %q, not a name such as infrastructure-aws; give the name with --name", clusterv1.ProviderNameLabel, c.Name)
 	}
 	manager := c.findManager(deployments)
-	if c.Namespace, c.manager = manager.Namespace, manager.Name; c.Namespace == "" {
+	c.Namespace, c.manager = manager.Namespace, manager.Name
+	if c.Namespace == "" {
 		return fmt.Errorf("its Deployment %s has no namespace; use the components that the provider publishes", manager.Name)
 	}
 	image, tag := imageOf(manager)

@@ -132,7 +132,8 @@ func (i Installer) prepare(ctx context.Context, request Request, p *Prepared, no
 		hosts = []string{"127.0.0.1"}
 	}
 	_, err = i.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: certManagerGroup, Kind: "Certificate"})
-	if p.OwnCertificates = i.Store != nil || meta.IsNoMatchError(err); p.OwnCertificates {
+	p.OwnCertificates = i.Store != nil || meta.IsNoMatchError(err)
+	if p.OwnCertificates {
 		if err = p.issueCertificates(ctx, i.Client, now, hosts...); err == nil {
 			err = p.addInjectionPolicy(i.Client.RESTMapper())
 		}

@@ -95,7 +95,8 @@ func publishedURL(name string) (string, error) {
 			strings.TrimPrefix(name, "infrastructure-"), strings.Join(names, ", "))
 	}
 	file, _ := splitName(name)
-	if file += "-components"; name == DockerProvider {
+	file += "-components"
+	if name == DockerProvider {
 		file += "-development"
 	}
 	return "https://github.com/" + repository + "/releases/latest/" + file + ".yaml", nil

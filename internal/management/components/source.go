@@ -154,7 +154,8 @@ func (c Config) Locate(argument string) (Source, error) {
 	}
 	source := sourceAt(address)
 	if release := githubRelease.FindStringSubmatch(address); release != nil {
-		if source.URL = release[1] + "/latest/download/" + release[3]; hasVersion || release[2] != "latest" {
+		source.URL = release[1] + "/latest/download/" + release[3]
+		if hasVersion || release[2] != "latest" {
 			source.URL = release[1] + "/download/" + cmp.Or(wanted, release[2]) + "/" + release[3]
 		}
 	} else if hasVersion {

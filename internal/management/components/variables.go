@@ -65,7 +65,8 @@ func evaluate(text string, lookup func(string) (string, bool)) (result string, e
 	size := len(text)
 	result, err = envsubst.Eval(text, func(name string) string {
 		value, _ := lookup(name)
-		if size += len(value); size > manifest.MaxBytes {
+		size += len(value)
+		if size > manifest.MaxBytes {
 			return ""
 		}
 		return value

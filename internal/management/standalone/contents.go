@@ -29,7 +29,8 @@ func ReadContents(home string) (Contents, error) {
 	}
 	recorded, _ := d.ReadSettings() // a damaged directory can be removed too
 	c := Contents{Home: string(d), ID: recorded.ManagementClusterID}
-	if _, c.Running = datadir.FindRunningCluster(d); !c.Running {
+	_, c.Running = datadir.FindRunningCluster(d)
+	if !c.Running {
 		if _, c.Running, err = d.FindClusterOfDeletedDir(); err != nil {
 			return c, err
 		}

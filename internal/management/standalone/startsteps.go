@@ -248,7 +248,8 @@ func (m *ManagementCluster) installObjects(ctx context.Context) (string, error) 
 		}
 	}
 	objects, err := m.objects()
-	if m.objects = nil; err != nil {
+	m.objects = nil
+	if err != nil {
 		return "", err
 	}
 	if err := install.Objects(ctx, m.AdminConfig(), objects); err != nil {

@@ -163,7 +163,8 @@ func (s *Server) ensureAuthorities(ctx context.Context, now time.Time) (authorit
 	if err != nil || reflect.DeepEqual(all.data(), secret.Data) {
 		return all, err
 	}
-	if secret.Data = all.data(); secret.ResourceVersion == "" {
+	secret.Data = all.data()
+	if secret.ResourceVersion == "" {
 		err = s.client.Create(ctx, secret)
 	} else {
 		err = s.client.Update(ctx, secret)

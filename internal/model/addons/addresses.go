@@ -78,7 +78,8 @@ func parseRange(text string) (r Range, _ error) {
 	if prefix, err := netip.ParsePrefix(text); err != nil {
 		first, last, isRange := strings.Cut(text, "-")
 		r.First, _ = netip.ParseAddr(strings.TrimSpace(first)) // the zero value is refused below
-		if r.Last = r.First; isRange {
+		r.Last = r.First
+		if isRange {
 			r.Last, _ = netip.ParseAddr(strings.TrimSpace(last))
 		}
 	} else if r = RangeOf(prefix); r.First != prefix.Addr() {

@@ -83,7 +83,8 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 	if f.withoutDNS {
 		message = dnsDown + message
 	}
-	switch recheck = f.recheck; {
+	recheck = f.recheck
+	switch {
 	case len(f.absent) > 0, len(f.down) > 0 && len(f.failing) == 0:
 		return conditions.False(ReadyCondition, NotServingReason, message), recheck
 	case len(f.failing) > 0:
@@ -123,7 +124,8 @@ func (v View) findings(c Circumstances) (f findings) {
 	if c.NodesPending {
 		patience = gracePeriod // kubeadm may still be installing
 	}
-	if f.absent = v.absent(c); len(f.absent) > 0 && f.before(c.Now, c.NotReadySince.Add(patience)) {
+	f.absent = v.absent(c)
+	if len(f.absent) > 0 && f.before(c.Now, c.NotReadySince.Add(patience)) {
 		f.absent, f.starting = nil, f.absent
 	}
 	f.withoutDNS = slices.ContainsFunc(f.absent, func(part string) bool { name, _ := SubjectOf(part); return name == CoreDNS || name == DNSService })

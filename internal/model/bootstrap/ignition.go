@@ -82,7 +82,8 @@ func (c *ignitionConfig) write(name string, mode int, content string) {
 
 // asLines returns text as a block of YAML has it, through which Cluster API passes it: with line feeds only, and with one at its end.
 func asLines(text string) string {
-	if text = strings.TrimRight(strings.ReplaceAll(text, "\r\n", "\n"), "\n"); text == "" {
+	text = strings.TrimRight(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
+	if text == "" {
 		return ""
 	}
 	return text + "\n"

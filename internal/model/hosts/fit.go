@@ -64,7 +64,8 @@ func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, 
 		if status := cluster.Status.ControlPlane; status != nil && status.DesiredReplicas != nil {
 			need.holders = int(*status.DesiredReplicas)
 		}
-		if need.network = need.endpoint; controlPlane {
+		need.network = need.endpoint
+		if controlPlane {
 			need.VirtualIP = need.endpoint
 		}
 	}

@@ -46,7 +46,8 @@ func Peers(host *hostsv1.Host, system hostsv1.HostSystem, all []hostsv1.Host) (p
 		if !related || other.Name == host.Name || address == own.Addr() {
 			continue
 		}
-		if alone = false; conditions.HasStatus(other.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionTrue) {
+		alone = false
+		if conditions.HasStatus(other.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionTrue) {
 			peers = append(peers, *other)
 		}
 	}

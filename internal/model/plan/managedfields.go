@@ -72,7 +72,8 @@ func (f managedFields) each(visit func(element string, below managedFields) bool
 			return err
 		}
 		rest = bytes.TrimLeft(rest[end:], " \t\r\n:")
-		if end = objectEnd(rest); end < 0 {
+		end = objectEnd(rest)
+		if end < 0 {
 			return errManagedFields
 		}
 		if !visit(element, managedFields(rest[:end])) {
@@ -193,7 +194,8 @@ func objectEnd(text []byte) int {
 		case '{':
 			depth++
 		case '}':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		}

@@ -88,7 +88,8 @@ func listConverter(element func() converter) converter {
 	return func(v reflect.Value) (_ any, ok bool) {
 		items := make([]any, v.Len())
 		for i := range items {
-			if items[i], ok = element()(v.Index(i)); !ok {
+			items[i], ok = element()(v.Index(i))
+			if !ok {
 				return nil, false
 			}
 		}
@@ -100,7 +101,8 @@ func mapConverter(element func() converter) converter {
 	return func(v reflect.Value) (_ any, ok bool) {
 		entries := make(map[string]any, v.Len())
 		for entry := v.MapRange(); entry.Next(); {
-			if entries[entry.Key().String()], ok = element()(entry.Value()); !ok {
+			entries[entry.Key().String()], ok = element()(entry.Value())
+			if !ok {
 				return nil, false
 			}
 		}
@@ -117,7 +119,8 @@ func structConverter(fields []structField) converter {
 			if field.omitEmpty && isEmpty(of) || field.omitZero != nil && field.omitZero(of) {
 				continue
 			}
-			if entries[field.name], ok = field.convert()(of); !ok {
+			entries[field.name], ok = field.convert()(of)
+			if !ok {
 				return nil, false
 			}
 		}

@@ -95,7 +95,8 @@ func whyKept(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, recorde
 	if object != nil && object.Spec.ResetOnRemoval != nil {
 		resets = *object.Spec.ResetOnRemoval
 	}
-	switch resets = resets || builtin.IsCurrent(cluster); {
+	resets = resets || builtin.IsCurrent(cluster)
+	switch {
 	case name == "" && resets, isMarker(field) && !resets:
 		return ""
 	case IsFixed(field) && !IsNew(cluster):

@@ -93,13 +93,15 @@ func trimming(m *meter, arguments []any) {
 }
 
 func splitting(m *meter, arguments []any) {
-	if searching(m, arguments); m.err == nil {
+	searching(m, arguments)
+	if m.err == nil {
 		m.charge(product(strings.Count(arguments[len(arguments)-1].(string), arguments[0].(string)), 6))
 	}
 }
 
 func replacing(m *meter, arguments []any) {
-	if searching(m, arguments); m.err == nil {
+	searching(m, arguments)
+	if m.err == nil {
 		count := strings.Count(arguments[2].(string), arguments[0].(string))
 		m.charge(count)
 		m.build(product(count, len(arguments[1].(string))))
@@ -194,7 +196,8 @@ func changing(m *meter, arguments []any) {
 
 // merging can change each map in its arguments: later sources are merged into the parts of earlier ones.
 func merging(m *meter, arguments []any) {
-	if m.charge(m.read(arguments...).bytes / 2); m.err == nil {
+	m.charge(m.read(arguments...).bytes / 2)
+	if m.err == nil {
 		for _, argument := range arguments {
 			eachMap(argument, m.keep)
 		}

@@ -149,7 +149,8 @@ func (t *Template) actionAt(line, column int) string {
 	if end := strings.Index(text, "}}"); end >= 0 {
 		text = text[:end+len("}}")]
 	}
-	if text = strings.Join(strings.Fields(text), " "); len(text) > most {
+	text = strings.Join(strings.Fields(text), " ")
+	if len(text) > most {
 		return strings.ToValidUTF8(text[:most], "") + " ..."
 	}
 	return text

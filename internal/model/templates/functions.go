@@ -76,7 +76,8 @@ func (m *meter) run(f function, values []reflect.Value, arguments []any) (result
 	defer func() {
 		// Many functions of sprig report errors this way.
 		if failure := recover(); failure != nil {
-			if err, _ = failure.(error); err == nil {
+			err, _ = failure.(error)
+			if err == nil {
 				err = fmt.Errorf("%v", failure)
 			}
 		}

@@ -52,7 +52,8 @@ func (m *meter) fail(err error) {
 
 // charge adds steps, and reports whether the work may run.
 func (m *meter) charge(steps int) bool {
-	if m.steps += min(max(steps, 0), maxSteps+1); m.steps > maxSteps && m.err == nil {
+	m.steps += min(max(steps, 0), maxSteps+1)
+	if m.steps > maxSteps && m.err == nil {
 		m.err = limitError("it takes too long, more than %d steps with its functions: use shorter values, simpler expressions or fewer loops", maxSteps)
 	}
 	select {
@@ -98,7 +99,8 @@ func (m *meter) read(values ...any) extent {
 // add reports whether the value is within the limits.
 func (e *extent) add(value reflect.Value, depth int) bool {
 	const overhead, mapOverhead = 16, 32
-	if e.bytes += overhead; e.bytes > maxValueBytes || depth > maxValueDepth {
+	e.bytes += overhead
+	if e.bytes > maxValueBytes || depth > maxValueDepth {
 		return false
 	}
 	e.depth = max(e.depth, depth)

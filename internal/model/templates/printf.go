@@ -40,7 +40,8 @@ func verbsOf(format string, arguments []any) ([]verb, error) {
 		letter, padding, valid := found[4], 0.0, true
 		for _, part := range found[1:3] {
 			number, _ := strconv.ParseFloat(part, 64)
-			if valid = valid && choose(part); valid && strings.HasSuffix(part, "*") && next < len(arguments) {
+			valid = valid && choose(part)
+			if valid && strings.HasSuffix(part, "*") && next < len(arguments) {
 				if value := reflect.ValueOf(arguments[next]); isNumber(value) && !value.CanFloat() {
 					number = math.Abs(value.Convert(reflect.TypeFor[float64]()).Float())
 				}
@@ -66,7 +67,8 @@ func verbsOf(format string, arguments []any) ([]verb, error) {
 // formatting is the rule of printf.
 func formatting(m *meter, arguments []any) {
 	format, values := arguments[0].(string), arguments[1:]
-	if m.read(arguments...); !m.charge(len(format) + 20*strings.Count(format, "%")) {
+	m.read(arguments...)
+	if !m.charge(len(format) + 20*strings.Count(format, "%")) {
 		return
 	}
 	verbs, err := verbsOf(format, values)

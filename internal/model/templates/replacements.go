@@ -68,7 +68,8 @@ func numbersBetween(start, stop, step int) ([]int, error) {
 		if len(numbers) == maxListLength {
 			return nil, limitError("a list of more than %d numbers is too long", maxListLength)
 		}
-		if numbers = append(numbers, next); (next+step > next) != (step > 0) { // overflow
+		numbers = append(numbers, next)
+		if (next+step > next) != (step > 0) { // overflow
 			break
 		}
 	}

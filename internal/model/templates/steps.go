@@ -46,14 +46,16 @@ func (m *meter) insertedFunctions() template.FuncMap {
 	}
 	return template.FuncMap{
 		blockFunction: func(nodes, steps int) (string, error) {
-			if m.nodes += nodes; m.nodes > maxNodes {
+			m.nodes += nodes
+			if m.nodes > maxNodes {
 				m.fail(limitError("it takes more than %d steps", maxNodes))
 			}
 			m.charge(callSteps + nodes + steps)
 			return "", m.err
 		},
 		depthFunction: func(loops int) (string, error) {
-			if m.loops += loops; m.loops > maxLoopDepth {
+			m.loops += loops
+			if m.loops > maxLoopDepth {
 				m.fail(errTooDeep)
 			}
 			m.charge(callSteps)
@@ -117,7 +119,8 @@ func (in *inserter) statement(node parse.Node) {
 	in.nodes++
 	switch node := node.(type) {
 	case *parse.ActionNode:
-		if in.pipe(node.Pipe); len(node.Pipe.Decl) == 0 {
+		in.pipe(node.Pipe)
+		if len(node.Pipe.Decl) == 0 {
 			node.Pipe.Cmds = append(node.Pipe.Cmds, call(node.Pos, printFunction))
 		}
 	case *parse.IfNode:
@@ -127,7 +130,8 @@ func (in *inserter) statement(node parse.Node) {
 	case *parse.RangeNode:
 		in.pipe(node.Pipe)
 		node.Pipe.Cmds = append(node.Pipe.Cmds, call(node.Pos, rangeFunction))
-		if in.loops++; in.loops > maxLoopDepth {
+		in.loops++
+		if in.loops > maxLoopDepth {
 			in.err = errTooDeep
 		}
 		in.block(node.List, 1+len(node.Pipe.Decl)*in.variables/256)

@@ -136,7 +136,8 @@ func (r record) addFilled(key string, given, value any, pointers []string) {
 	for _, pointer := range pointers {
 		filled[pointer] = fieldAt(value, splitPointer(pointer))
 	}
-	if addMissing(filled, "", given, value); len(filled) > 0 {
+	addMissing(filled, "", given, value)
+	if len(filled) > 0 {
 		r.Filled[key] = filled
 	}
 }

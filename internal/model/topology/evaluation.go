@@ -53,7 +53,8 @@ func (e *evaluator) addWork(steps, earned int) error {
 // addCopy charges for a value that a patched template will contain.
 func (e *evaluator) addCopy(value any) error {
 	bytes := memoryOf(value)
-	if e.memory += bytes; e.memory > maxMemory {
+	e.memory += bytes
+	if e.memory > maxMemory {
 		return fmt.Errorf("the patched templates of this Cluster together need more than %d MiB: make them smaller, or use fewer groups of workers", maxMemory>>20)
 	}
 	return e.addWork(bytes/32, 0)
@@ -65,7 +66,8 @@ func (e *evaluator) addSelection(class *clusterv1.ClusterClass) error {
 	for i := range class.Spec.Patches {
 		for j := range class.Spec.Patches[i].Definitions {
 			match := &class.Spec.Patches[i].Definitions[j].Selector.MatchResources
-			if definitions++; match.MachineDeploymentClass != nil {
+			definitions++
+			if match.MachineDeploymentClass != nil {
 				names += len(match.MachineDeploymentClass.Names)
 			}
 			if match.MachinePoolClass != nil {
@@ -162,10 +164,12 @@ func expandedAliases(text string) (int, error) {
 	size := 0
 	for pending := []*yaml.Node{&document}; len(pending) > 0; {
 		node := pending[len(pending)-1]
-		if pending = append(pending[:len(pending)-1], node.Content...); node.Alias != nil {
+		pending = append(pending[:len(pending)-1], node.Content...)
+		if node.Alias != nil {
 			pending = append(pending, node.Alias)
 		}
-		if size += 1 + len(node.Value) + 8*len(node.Content); size > maxPatchedBytes {
+		size += 1 + len(node.Value) + 8*len(node.Content)
+		if size > maxPatchedBytes {
 			return 0, fmt.Errorf("the template returns YAML whose aliases expand to more than %d bytes", maxPatchedBytes)
 		}
 	}

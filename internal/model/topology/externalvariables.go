@@ -41,7 +41,8 @@ func DiscoverVariables(class *clusterv1.ClusterClass, ask hooks.Asker) (Discover
 		for _, variable := range response.Variables {
 			variable.Required = cmp.Or(variable.Required, new(false))
 			other, exists := defined[variable.Name]
-			switch defined[variable.Name] = variable; {
+			defined[variable.Name] = variable
+			switch {
 			case len(defined) > maxVariables:
 				err = fmt.Errorf("with extension %s, it has more than %d variables", handler, maxVariables)
 			case variable.Name == "" || len(variable.Name) > maxName || hooks.Text(variable.Name) != variable.Name || found.defines(patch.Name, variable.Name):

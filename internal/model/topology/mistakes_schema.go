@@ -33,7 +33,8 @@ func (s *schema) findMistakes(written *apiextensions.JSONSchemaProps) []string {
 		for _, mistake := range keywordMistakes(part) {
 			found = append(found, "variable "+s.name+": "+mistake)
 		}
-		if affordable = affordable && s.weights.chargeAnywhere(part.Default.Object, &budget); len(part.XValidations) == 0 {
+		affordable = affordable && s.weights.chargeAnywhere(part.Default.Object, &budget)
+		if len(part.XValidations) == 0 {
 			return false
 		}
 		results, err := cel.Compile(part, model.SchemaDeclType(part, false), limits.PerCallLimit, base, cel.StoredExpressionsEnvLoader())

@@ -163,7 +163,8 @@ func (p *patcher) isEnabled(condition string, values map[string]any) (bool, erro
 		return true, nil
 	}
 	text, err := p.evaluate("enabledIf", condition, values)
-	if text = strings.TrimSpace(text); err != nil || p.earlierRules || text == "true" || text == "false" || text == "" {
+	text = strings.TrimSpace(text)
+	if err != nil || p.earlierRules || text == "true" || text == "false" || text == "" {
 		return text == "true", err
 	}
 	// The output is YAML, in which True and yes are true as well. Any other text is false.
@@ -201,10 +202,12 @@ func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstru
 		return err
 	}
 	// Measuring the whole template after each operation would take quadratic time.
-	if p.size += sizeOf(value) + 6*len(operation.Path); p.size <= maxPatchedBytes {
+	p.size += sizeOf(value) + 6*len(operation.Path)
+	if p.size <= maxPatchedBytes {
 		return nil
 	}
-	if p.size = sizeOf(template.Object); p.size > maxPatchedBytes {
+	p.size = sizeOf(template.Object)
+	if p.size > maxPatchedBytes {
 		return fmt.Errorf("the template has %d bytes after it; the maximum is %d", p.size, maxPatchedBytes)
 	}
 	return p.addWork(p.size/16, 0)

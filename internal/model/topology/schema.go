@@ -158,7 +158,8 @@ func (s *schema) resolve(given, old any, budget *schemaBudget) (any, error) {
 		if old != nil && !reflect.DeepEqual(old, object[s.name]) {
 			before = map[string]any{s.name: old}
 		}
-		if errs, budget.rules = s.rules.Validate(context.Background(), nil, s.structural, object, before, budget.rules); budget.rules < 0 {
+		errs, budget.rules = s.rules.Validate(context.Background(), nil, s.structural, object, before, budget.rules)
+		if budget.rules < 0 {
 			return nil, fmt.Errorf("%s: %w", s.name, errTooMuchWork)
 		}
 	}

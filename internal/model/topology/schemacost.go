@@ -119,7 +119,8 @@ func (w *weights) charge(value any, budget *schemaBudget) bool {
 		return true
 	}
 	if value == nil {
-		if value = w.defaultValue; value == nil {
+		value = w.defaultValue
+		if value == nil {
 			return true
 		}
 		budget.defaultedBytes -= sizeOf(value)

@@ -173,7 +173,8 @@ func variableAt(values map[string]any, path string) (any, error) {
 			if !ok {
 				return nil, fmt.Errorf("variable %s: the value before .%s is no object", path, name)
 			}
-			if current, ok = fields[name]; !ok {
+			current, ok = fields[name]
+			if !ok {
 				return nil, fmt.Errorf("variable %s has no value: set it, or give it a default in the ClusterClass", path)
 			}
 		}

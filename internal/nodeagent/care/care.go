@@ -48,7 +48,8 @@ func Run(n *node.Node, server APIServer, command, id string, input io.Reader, ou
 
 func (c care) report(id string) (report protocol.Care) {
 	report.BootID, report.RebootRequired = c.readBoot(protocol.RebootRequiredScript)
-	if report.Starting, report.Busy = Starting(c.Node), c.busy(); id != "" {
+	report.Starting, report.Busy = Starting(c.Node), c.busy()
+	if id != "" {
 		report.Patch, report.Problem = c.patchState(folderOf(id))
 	}
 	return report

@@ -21,7 +21,8 @@ func (c care) busy() string {
 		}
 		lock := unix.Flock_t{Type: unix.F_RDLCK}
 		err = unix.FcntlFlock(file.Fd(), unix.F_OFD_GETLK, &lock)
-		if _ = file.Close(); err == nil && lock.Type != unix.F_UNLCK {
+		_ = file.Close()
+		if err == nil && lock.Type != unix.F_UNLCK {
 			return "a package manager holds " + path
 		}
 	}

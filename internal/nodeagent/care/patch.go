@@ -36,14 +36,16 @@ func (c care) patchState(folder string) (state, problem string) {
 		return "", ""
 	}
 	lock, err := os.Open(c.Tree.At(folder))
-	if c.Fail(err); err != nil {
+	c.Fail(err)
+	if err != nil {
 		return "", ""
 	}
 	defer lock.Close()
 	if syscall.Flock(int(lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil {
 		return running, ""
 	}
-	switch problem = c.Get(folder + stateFile); problem {
+	problem = c.Get(folder + stateFile)
+	switch problem {
 	case succeeded:
 		return succeeded, ""
 	case running:
@@ -96,7 +98,8 @@ func (c care) runPatch(id string, limit time.Duration) {
 		if c.Has(folder + stateFile) {
 			return
 		}
-		if c.Store(folder+stateFile, running); !c.OK() {
+		c.Store(folder+stateFile, running)
+		if !c.OK() {
 			return
 		}
 		result := execute(c.Tree.At(folder), limit)
@@ -145,7 +148,8 @@ type rotatingOutput struct {
 }
 
 func (o *rotatingOutput) Write(data []byte) (int, error) {
-	if o.size += len(data); o.size > outputLimit {
+	o.size += len(data)
+	if o.size > outputLimit {
 		_ = os.Rename(o.folder+outputFile, o.folder+olderOutputFile)
 		o.size = len(data)
 	}

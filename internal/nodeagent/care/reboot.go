@@ -57,7 +57,8 @@ func (c care) reboot(id string, server APIServer) {
 		c.stopControlPlane(server)
 	}
 	asked := c.Aside()
-	if asked.Systemctl("reboot"); asked.OK() {
+	asked.Systemctl("reboot")
+	if asked.OK() {
 		c.Sleep(shutdownLimit)
 		asked.Failf("its shutdown has not begun within %s", shutdownLimit)
 	}

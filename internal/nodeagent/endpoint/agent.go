@@ -59,7 +59,8 @@ func (c Config) serve(ctx context.Context, api *monitor, keep func() bool) error
 			log.Print(c.describe(d, u))
 		}
 		if was := foreign; e.foreign() != was {
-			if foreign = !was; foreign && !isLocal(e.answerer) {
+			foreign = !was
+			if foreign && !isLocal(e.answerer) {
 				// The controllers read the beginning of this line from the journal.
 				log.Printf("the machine with the MAC address %s uses %s and is no control plane of this cluster, so no control plane takes the address; "+
 					"remove it from that machine, or create the cluster with a free address", net.HardwareAddr(e.answerer[:]), c.Address)

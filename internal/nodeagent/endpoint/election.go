@@ -155,7 +155,8 @@ func (e *election) age() {
 			delete(e.peers, from)
 		}
 	}
-	if e.steady++; !e.heard(candidate, false) {
+	e.steady++
+	if !e.heard(candidate, false) {
 		e.steady = 0
 	}
 	if e.silence == 0 {

@@ -52,7 +52,8 @@ func (k *kubelet) step(n *node.Node) error {
 	}
 	if update.Runs(n) {
 		// The update restarts the kubelet itself, perhaps in a version that the peer does not support.
-		if k.served = n.Now(); n.Has(dropIn) {
+		k.served = n.Now()
+		if n.Has(dropIn) {
 			k.configure(n, "")
 		}
 		return n.Err
@@ -89,7 +90,8 @@ func (k *kubelet) switchTo(n *node.Node, peer string) {
 	log.Printf("restarting the kubelet with the API server %s", cmp.Or(peer, "of this machine"))
 	k.configure(n, peer)
 	n.Systemctl("try-restart", kubeletUnit)
-	if k.served = n.Now(); peer == "" {
+	k.served = n.Now()
+	if peer == "" {
 		n.Remove(peerConfig, serverFile)
 	} else {
 		n.Store(serverFile, peer)
@@ -98,7 +100,8 @@ func (k *kubelet) switchTo(n *node.Node, peer string) {
 
 // configure overrides a variable of kubeadm's drop-in.
 func (k *kubelet) configure(n *node.Node, peer string) {
-	if n.Store(serverFile, undecided); peer == "" {
+	n.Store(serverFile, undecided)
+	if peer == "" {
 		n.Remove(dropIn)
 	} else {
 		n.Store(peerConfig, strings.ReplaceAll(n.Get(kubeapi.KubeletConfig), k.own.Server, peer))

@@ -90,7 +90,8 @@ func (l *lookout) silentNodes(leases []object, now time.Time) (names []string) {
 	beats := map[string]*heartbeat{}
 	for _, lease := range leases {
 		name := lease.Metadata.Name
-		if beats[name] = l.beats[name]; beats[name] == nil || beats[name].renewTime != lease.Spec.RenewTime {
+		beats[name] = l.beats[name]
+		if beats[name] == nil || beats[name].renewTime != lease.Spec.RenewTime {
 			beats[name] = &heartbeat{renewTime: lease.Spec.RenewTime, seen: now}
 		}
 		// A kubelet renews after a quarter of the duration. It gets half as long again: 15 seconds by default.
@@ -98,7 +99,8 @@ func (l *lookout) silentNodes(leases []object, now time.Time) (names []string) {
 			names = append(names, name)
 		}
 	}
-	if l.beats = beats; 2*len(names) > len(leases) {
+	l.beats = beats
+	if 2*len(names) > len(leases) {
 		return nil
 	}
 	return names

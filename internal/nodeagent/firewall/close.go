@@ -28,7 +28,8 @@ func closePorts(n *node.Node, f protocol.Firewall) {
 		if len(present) == len(wanted) && (!f.Close || bytes.Equal(present[0].UserData, mark)) {
 			return nil
 		}
-		if conn.DelTable(conn.AddTable(table)); !f.Close {
+		conn.DelTable(conn.AddTable(table))
+		if !f.Close {
 			return conn.Flush()
 		}
 		var nodes []nftables.SetElement

@@ -121,7 +121,8 @@ func open(n *node.Node) {
 	if (rules.Open || n.Has(policyFile(toHost))) && firewalldIsOn(n) {
 		setFirewalld(n, rules)
 	}
-	if n.Store(seenFile, fingerprint(n)); !n.OK() {
+	n.Store(seenFile, fingerprint(n))
+	if !n.OK() {
 		lines[0] = "failed"
 	}
 	report.Store(protocol.FirewallApplied, strings.Join(lines, "\n"))
@@ -146,7 +147,8 @@ func remove(n *node.Node) {
 func repeat(n *node.Node, interval time.Duration, step func(*node.Node)) {
 	for ; ; n.Sleep(interval) {
 		attempt := n.Aside()
-		if step(attempt); !attempt.OK() {
+		step(attempt)
+		if !attempt.OK() {
 			log.Print(attempt.Err)
 			n.Sleep(5 * interval)
 		}

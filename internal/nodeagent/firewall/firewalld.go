@@ -88,7 +88,8 @@ func setFirewalld(n *node.Node, f protocol.Firewall) {
 	for _, pods := range f.Pods {
 		for _, command := range []string{"firewall-cmd --permanent", "firewall-cmd"} {
 			asked := n.Aside() // the administrator may have chosen a zone
-			if asked.Run(append(strings.Fields(command), "--get-zone-of-source="+pods.String())...); !asked.OK() {
+			asked.Run(append(strings.Fields(command), "--get-zone-of-source="+pods.String())...)
+			if !asked.OK() {
 				n.Run(append(strings.Fields(command), "--zone="+podZone, "--add-source="+pods.String())...)
 			}
 		}

@@ -67,7 +67,8 @@ func ignore(err, expected error) error {
 
 // loadWireGuard runs at each boot, before a hardened host locks its modules. The Pod network's agent reports a kernel without it.
 func loadWireGuard(n *node.Node) {
-	if n = n.Aside(); stored(n).Encrypt && !n.Has("/sys/module/wireguard") {
+	n = n.Aside()
+	if stored(n).Encrypt && !n.Has("/sys/module/wireguard") {
 		n.Run("modprobe", "wireguard")
 	}
 }

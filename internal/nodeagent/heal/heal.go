@@ -106,7 +106,8 @@ func (h heal) free(path string) int64 {
 		path = filepath.Dir(path)
 	}
 	var s unix.Statfs_t
-	if h.Fail(unix.Statfs(h.Tree.At(path), &s)); s.Files > 0 && s.Ffree == 0 {
+	h.Fail(unix.Statfs(h.Tree.At(path), &s))
+	if s.Files > 0 && s.Ffree == 0 {
 		return 0
 	}
 	return int64(s.Bfree) * s.Bsize

@@ -19,7 +19,8 @@ func ReinstallAddon(n *node.Node, name string) {
 		Data map[string]string `json:"data"`
 	}
 	path := "/api/v1/namespaces/kube-system/configmaps/" + name
-	if n.Fail(api.Load(n.Tree, kubeapi.AdminConfig)); !n.OK() {
+	n.Fail(api.Load(n.Tree, kubeapi.AdminConfig))
+	if !n.OK() {
 		return
 	}
 	if err := api.Get(path, &config); !errors.Is(err, kubeapi.Status(http.StatusNotFound)) {

@@ -57,7 +57,8 @@ func (c *Client) Load(tree undo.Tree, path string) error {
 	}
 	cluster, user := config.Clusters[0].Cluster, config.Users[0].User
 	authority, certificate := read(cluster, "certificate-authority"), read(user, "client-certificate")
-	if c.Server = fmt.Sprint(cluster["server"]); c.http != nil && c.certificates == authority+certificate {
+	c.Server = fmt.Sprint(cluster["server"])
+	if c.http != nil && c.certificates == authority+certificate {
 		return nil
 	}
 	pair, err := tls.X509KeyPair([]byte(certificate), []byte(read(user, "client-key")))

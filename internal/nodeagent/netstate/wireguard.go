@@ -40,7 +40,8 @@ func removeWireGuard() error {
 
 func emptyWireGuard(link netlink.Link) error {
 	addresses, err := dump(func() ([]netlink.Addr, error) { return netlink.AddrList(link, netlink.FAMILY_ALL) })
-	if addresses = slices.DeleteFunc(addresses, func(a netlink.Addr) bool { return a.IP.IsLinkLocalUnicast() }); len(addresses) > 0 {
+	addresses = slices.DeleteFunc(addresses, func(a netlink.Addr) bool { return a.IP.IsLinkLocalUnicast() })
+	if len(addresses) > 0 {
 		err = errors.Join(err, netlink.LinkSetDown(link))
 	}
 	for _, address := range addresses {

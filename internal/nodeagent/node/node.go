@@ -72,7 +72,8 @@ func (n *Node) Ctr(args ...string) string {
 // Locked runs work while it has the lock of an existing file or folder.
 func (n *Node) Locked(path string, patience time.Duration, work func()) {
 	file, err := os.Open(n.Tree.At(path))
-	if n.Fail(err); err != nil {
+	n.Fail(err)
+	if err != nil {
 		return
 	}
 	defer file.Close()

@@ -133,10 +133,12 @@ func (s *sender) compare(offset int64, data []byte, sparse bool) *chunk {
 	c, old := &chunk{Offset: offset, Length: len(data), Sums: make([]byte, 0, (len(data)/blockSize+1)*sumSize)}, s.old.chunkAt(offset)
 	for i := 0; i*blockSize < len(data); i++ {
 		block := data[i*blockSize : min((i+1)*blockSize, len(data))]
-		if c.Sums = s.old.appendSum(c.Sums, block); sparse && bytes.Equal(block, zeros[:len(block)]) {
+		c.Sums = s.old.appendSum(c.Sums, block)
+		if sparse && bytes.Equal(block, zeros[:len(block)]) {
 			continue
 		}
-		if c.Filled |= 1 << i; s.content != nil && !bytes.Equal(c.sum(i), old.sum(i)) {
+		c.Filled |= 1 << i
+		if s.content != nil && !bytes.Equal(c.sum(i), old.sum(i)) {
 			c.Sent |= 1 << i
 		}
 	}

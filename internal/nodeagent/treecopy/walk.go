@@ -127,7 +127,8 @@ func (w walker) describe(at place, e *entry) error {
 	}
 	err := w.visit(at, e, &stat)
 	if err == nil && linked {
-		if w.links[id] = (linkedFile{cmp.Or(e.SameAs, e.Path), w.links[id].seen + 1}); w.links[id].seen >= int(stat.Nlink) {
+		w.links[id] = (linkedFile{cmp.Or(e.SameAs, e.Path), w.links[id].seen + 1})
+		if w.links[id].seen >= int(stat.Nlink) {
 			delete(w.links, id)
 		}
 	}

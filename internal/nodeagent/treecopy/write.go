@@ -143,7 +143,8 @@ func (w *writer) writeFolder(at place, e *entry) error {
 		if err := cmp.Or(remove(present[:before]), w.write(place{dir, name}, exists)); err != nil {
 			return err
 		}
-		if present = present[before:]; exists {
+		present = present[before:]
+		if exists {
 			present = present[1:]
 		}
 	}
@@ -190,7 +191,8 @@ func (w *writer) writeContent(file int, e *entry) (err error) {
 		if queued >= pace && !w.unpaced {
 			// The wait reports a failed write only once. Other errors mean that the file system lacks the call.
 			failed := unix.SyncFileRange(file, 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
-			if queued = 0; errors.Is(failed, unix.EIO) || errors.Is(failed, unix.ENOSPC) {
+			queued = 0
+			if errors.Is(failed, unix.EIO) || errors.Is(failed, unix.ENOSPC) {
 				return failed
 			}
 		}

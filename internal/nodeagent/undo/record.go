@@ -188,7 +188,8 @@ func (r *Record) list(t Tree, path string, into map[string]bool) error {
 	}
 	for _, e := range entries {
 		name := path + "/" + e.Name()
-		if into[name] = true; len(into) > maxEntries {
+		into[name] = true
+		if len(into) > maxEntries {
 			return fmt.Errorf("it contains more than %d files; move them elsewhere", maxEntries)
 		}
 		if e.IsDir() && r.Mounts[name] == 0 {

@@ -76,7 +76,8 @@ func Abort(n *node.Node) {
 func StartRuntime(n *node.Node) {
 	const unit = "containerd.service"
 	first := n.Aside()
-	if first.Systemctl("start", unit); first.OK() || !n.Has(dirty) {
+	first.Systemctl("start", unit)
+	if first.OK() || !n.Has(dirty) {
 		n.Fail(first.Err)
 		return
 	}

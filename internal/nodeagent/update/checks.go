@@ -40,7 +40,8 @@ func (u *update) startAndCheck(strict bool) {
 			continue
 		}
 		// By then the kubelet asks its API server only after pauses of up to 20 seconds.
-		if c.awaitComponent(name); name == node.APIServer {
+		c.awaitComponent(name)
+		if name == node.APIServer {
 			c.restartKubelet()
 		}
 	}
@@ -107,14 +108,16 @@ func (c *check) awaitKubelet() (pid int) {
 	for c.Sleep(c.kubeletBegan.Add(500 * time.Millisecond).Sub(c.Now())); c.OK(); c.Sleep(300 * time.Millisecond) {
 		c.checkKubelet()
 		age, renewed := time.Duration(0), true
-		if pid = c.kubeletProperty("MainPID"); pid != 0 && c.strict {
+		pid = c.kubeletProperty("MainPID")
+		if pid != 0 && c.strict {
 			age, renewed = c.leaseAge()
 		}
 		if c.kubeletProperty("NRestarts") != c.exitsBefore {
 			age = 0 // the Lease may be that of a kubelet that has exited
 		}
 		if pid != 0 && renewed {
-			if c.Sleep(settleTime - age); c.kubeletProperty("MainPID") == pid {
+			c.Sleep(settleTime - age)
+			if c.kubeletProperty("MainPID") == pid {
 				break
 			}
 		}
@@ -144,10 +147,12 @@ func (c *check) awaitComponent(name string) {
 		if healthy && (!c.strict || c.runsAs(want)) {
 			return
 		}
-		if c.Sleep(300 * time.Millisecond); round%7 != 0 {
+		c.Sleep(300 * time.Millisecond)
+		if round%7 != 0 {
 			continue
 		}
-		if c.checkKubelet(); c.strict {
+		c.checkKubelet()
+		if c.strict {
 			c.refuseCopies()
 		}
 		for _, container := range without(c.Aside().Containers(name), c.earlier) {

@@ -139,7 +139,8 @@ func (u *update) cleanUp(id string) {
 	if success || !u.Has(dirty) {
 		u.removeOld()
 	}
-	if u.loadWork(); success && u.Programs {
+	u.loadWork()
+	if success && u.Programs {
 		u.unpinBefore(u.Previous)
 	}
 	for _, layer := range u.Lines(heldLayers) {

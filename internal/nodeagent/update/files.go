@@ -104,7 +104,8 @@ func (u *update) writeFiles() {
 // syncFiles is for the files that another program has written. Some file systems, such as /proc, refuse it.
 func (u *update) syncFiles(paths []string) {
 	for _, path := range paths {
-		if path = u.resolve(path); u.Is(path, 0) {
+		path = u.resolve(path)
+		if u.Is(path, 0) {
 			u.Aside().Sync(path)
 			u.Aside().Sync(filepath.Dir(path))
 		}

@@ -72,7 +72,8 @@ func (u *update) configure() {
 		u.runKubeadm(phase)
 	}
 	for _, path := range kubeletFiles {
-		if u.save(path); u.Has(rendered + "/" + filepath.Base(path)) {
+		u.save(path)
+		if u.Has(rendered + "/" + filepath.Base(path)) {
 			u.Put(rendered+"/"+filepath.Base(path), path)
 		}
 	}

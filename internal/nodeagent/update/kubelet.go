@@ -57,7 +57,8 @@ func readService(on *node.Node) service {
 		for line := range strings.Lines(strings.ReplaceAll(comment.ReplaceAllString(on.Tree.Text(on.Tree.Resolve(path)), ""), "\\\n", " ")) {
 			key, value, _ := strings.Cut(line, "=")
 			key, value = strings.TrimSpace(key), strings.ReplaceAll(strings.TrimSpace(value), "%%", "%")
-			if settings[key] = append(settings[key], splitWords(value)...); value == "" {
+			settings[key] = append(settings[key], splitWords(value)...)
+			if value == "" {
 				delete(settings, key)
 			} else if key == "ExecStart" {
 				s.command = path

@@ -126,7 +126,8 @@ func (u *update) copyLayer(layer, parent string) {
 		return
 	}
 	linked := u.Aside()
-	if linked.Run("cp", "-al", from[0]+"/.", to[0]); !linked.OK() {
+	linked.Run("cp", "-al", from[0]+"/.", to[0])
+	if !linked.OK() {
 		u.RunWithin(5*time.Minute, nil, "cp", "-a", "--remove-destination", from[0]+"/.", to[0])
 	}
 	u.SyncFileSystem(to[0])
@@ -163,7 +164,8 @@ func unpacked(n *node.Node, digest string) (folders, env []string) {
 	}
 	chain := ""
 	for i, layer := range blob.RootFS.Layers {
-		if chain = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(chain+" "+layer))); i == 0 {
+		chain = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(chain+" "+layer)))
+		if i == 0 {
 			chain = layer
 		}
 	}

@@ -26,7 +26,8 @@ func (u *update) restartRuntime() {
 
 func (u *update) startService(verb, unit, problem string) {
 	asked := u.Aside()
-	if asked.Systemctl(verb, unit); errors.Is(asked.Err, node.ErrKilled) {
+	asked.Systemctl(verb, unit)
+	if errors.Is(asked.Err, node.ErrKilled) {
 		u.Fail(asked.Err)
 	} else if !asked.OK() {
 		u.blame(problem, u.unitLog(unit))

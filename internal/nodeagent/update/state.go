@@ -102,14 +102,16 @@ func (u *update) loadWork() {
 // record writes a file also on a full disk.
 func (u *update) record(path, text string) {
 	first := u.Aside()
-	if first.Store(path, text); !first.OK() {
+	first.Store(path, text)
+	if !first.OK() {
 		u.Remove(reserve)
 		u.Store(path, text)
 	}
 }
 
 func (u *update) report(detail string) {
-	if u.Store(detailFile, detail); u.OK() {
+	u.Store(detailFile, detail)
+	if u.OK() {
 		log.Print(detail)
 	}
 }
@@ -149,10 +151,12 @@ func (u *update) checkSpace() {
 	if u.Minor {
 		database = u.Size(u.EtcdMember()+"/snap/db") >> 20
 	}
-	if u.needSpace(folder, database+64); len(u.Lines(programList)) == 0 {
+	u.needSpace(folder, database+64)
+	if len(u.Lines(programList)) == 0 {
 		return
 	}
-	if u.needSpace(folder, database+512); u.Has(hostAgent) {
+	u.needSpace(folder, database+512)
+	if u.Has(hostAgent) {
 		u.needSpace(filepath.Dir(hostAgent), 512)
 	} else {
 		u.needSpace("/usr/bin", 512)

@@ -44,7 +44,8 @@ type trial struct {
 // tryOut is replaced by tests that have no programs.
 var tryOut = func(u *update) {
 	const mountPoint = "/run/slipway/trial"
-	if u.Remove(untried); slices.Contains(u.Owned, noTrial) {
+	u.Remove(untried)
+	if slices.Contains(u.Owned, noTrial) {
 		u.skip(errors.New("files has " + noTrial))
 		return
 	}
@@ -162,7 +163,8 @@ func (t trial) tryKubelet() {
 		t.skip(errors.New("another program starts the kubelet"))
 		return
 	}
-	if t.refuseOverrides(t.view, argv); !t.conclusive(t.box.Write(lock, "")) {
+	t.refuseOverrides(t.view, argv)
+	if !t.conclusive(t.box.Write(lock, "")) {
 		return
 	}
 	t.view.Locked(lock, 0, func() {

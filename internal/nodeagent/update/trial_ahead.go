@@ -69,7 +69,8 @@ func (u *update) hashInputs() string {
 	for _, root := range u.inputPaths() {
 		_ = filepath.WalkDir(u.Tree.At(u.Tree.Resolve(root)), func(name string, _ fs.DirEntry, _ error) error { // a missing path is hashed as such
 			describeFile(hash, name)
-			if count++; count > maxInputs {
+			count++
+			if count > maxInputs {
 				return filepath.SkipAll
 			}
 			return nil

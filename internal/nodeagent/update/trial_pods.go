@@ -135,7 +135,8 @@ func (t trial) volumes(pod node.Pod) map[string]string {
 			}
 			source := volume.HostPath
 			path := t.box.Resolve(filepath.Join(cmp.Or(source.Path, "/trial/empty/"+volume.Name), mount.SubPath))
-			switch volumes[mount.Path] = path; {
+			volumes[mount.Path] = path
+			switch {
 			case t.box.Exists(path):
 			case (source.Type == "File" || source.Type == "Directory") && mount.SubPath == "" && (!t.Has(path) || slices.Contains(t.Removed, source.Path)):
 				t.blame(fmt.Sprintf("%s mounts %s, which does not exist; add it to files, or correct extraVolumes", pod.Metadata.Name, source.Path), "")

@@ -68,15 +68,18 @@ func (u *update) try(work func(), file string, starts int) (ok bool) {
 	if !u.OK() {
 		return false
 	}
-	if u.endHandover(); u.starts > starts {
+	u.endHandover()
+	if u.starts > starts {
 		u.blame(fmt.Sprintf("it was interrupted %d times while %s", starts, u.Get(detailFile)), "")
 	}
-	if work(); u.OK() || errors.Is(u.Err, node.ErrKilled) {
+	work()
+	if u.OK() || errors.Is(u.Err, node.ErrKilled) {
 		return u.OK()
 	}
 	text := u.Err.Error()
 	if _, explained := errors.AsType[blamed](u.Err); !explained {
-		if text = u.Get(detailFile) + " failed\n" + text; errors.Is(u.Err, syscall.ENOSPC) || u.freeMiB(attempt) == 0 {
+		text = u.Get(detailFile) + " failed\n" + text
+		if errors.Is(u.Err, syscall.ENOSPC) || u.freeMiB(attempt) == 0 {
 			text += "\nerror: the disk is full; free some space on the machine"
 		}
 	}

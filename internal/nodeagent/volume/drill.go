@@ -34,7 +34,8 @@ func (s *session) drill(ctx context.Context) (err error) {
 	}
 	s.result.Drill.Took = time.Since(began)
 	found, err := treecopy.Compare(ctx, s.Folders[0], filepath.Join(work.Name(), treecopy.Data), began.Add(-s.Age-unseenWrites))
-	if s.result.Drill.Files, s.result.Drill.Equal, s.result.Drill.New = found.Files, found.Equal, found.New; err == nil && found.Wrong > 0 {
+	s.result.Drill.Files, s.result.Drill.Equal, s.result.Drill.New = found.Files, found.Equal, found.New
+	if err == nil && found.Wrong > 0 {
 		return fmt.Errorf("%s: %.200q, of %d in all", protocol.FailsDrill, found.FirstWrong, found.Wrong)
 	}
 	return err

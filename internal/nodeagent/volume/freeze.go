@@ -41,7 +41,8 @@ func (s *session) saveFrozen(ctx context.Context) (err error) {
 		if err != nil {
 			err = cmp.Or(context.Cause(ctx), err)
 		}
-		if abort(nil); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		abort(nil)
+		if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 			err = errDiskFills
 		}
 	}()
@@ -164,7 +165,8 @@ func (s *session) lastPass(ctx context.Context, machine *machine, p *pause, copi
 		time.Sleep(clockTick)
 		err = copies.each(func(m *treecopy.Mirror) error { return cmp.Or(m.Pass(ctx, false), m.CheckStill(frozen)) })
 		var failure error
-		if pods, failure = machine.writers(); cmp.Or(failure, p.check()) != nil {
+		pods, failure = machine.writers()
+		if cmp.Or(failure, p.check()) != nil {
 			return cmp.Or(failure, context.Cause(ctx), errThawed)
 		}
 		if err == nil && slices.ContainsFunc(pods, func(pod freezer) bool { return !slices.Contains(p.pods, pod) }) {

@@ -70,7 +70,8 @@ func (s *session) takeTurn(ctx context.Context) (turn *os.File, err error) {
 
 func await(ctx context.Context, done func() bool) error {
 	for delay := time.Millisecond; !done(); delay = min(2*delay, 50*time.Millisecond) {
-		if time.Sleep(delay); ctx.Err() != nil {
+		time.Sleep(delay)
+		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 	}
@@ -150,14 +151,16 @@ func (p *pause) add(pod freezer) error {
 	if err := p.check(); err != nil || !p.ended.IsZero() {
 		return cmp.Or(err, errThawed)
 	}
-	if p.pods = append(p.pods, pod); pod.isSet() {
+	p.pods = append(p.pods, pod)
+	if pod.isSet() {
 		return nil
 	}
 	path, value := pod.control(false)
 	if _, err := fmt.Fprintf(p.script, "echo %s >'%s'\n", value, strings.ReplaceAll(path, "'", `'\''`)); err != nil {
 		return err
 	}
-	if p.own = append(p.own, pod); p.began.IsZero() {
+	p.own = append(p.own, pod)
+	if p.began.IsZero() {
 		p.began = time.Now()
 	}
 	if err := pod.set(true); err != nil {
@@ -184,7 +187,8 @@ func (p *pause) end() (err error) {
 	for _, pod := range p.own {
 		err = errors.Join(err, pod.set(false))
 	}
-	if p.ended = time.Now(); p.began.IsZero() {
+	p.ended = time.Now()
+	if p.began.IsZero() {
 		p.began = p.ended
 	}
 	if err == nil {

@@ -90,7 +90,8 @@ func (m *machine) writers() (pods []freezer, _ error) {
 		writes, known := answers[[2]string{namespace, root}]
 		if !known {
 			mounts := mountsOf(process)
-			if writes = slices.ContainsFunc(mounts, m.givesAccess); len(mounts) > 0 && namespace != "" {
+			writes = slices.ContainsFunc(mounts, m.givesAccess)
+			if len(mounts) > 0 && namespace != "" {
 				answers[[2]string{namespace, root}] = writes
 			}
 		}
@@ -127,7 +128,8 @@ func (m *machine) podOf(groups string) (pod freezer, found bool) {
 		}
 		group := podGroup.FindString(fields[2] + "/")
 		if outer := group; group != "" && strings.Contains(m.groups, ":"+outer) { // the machine is itself a Pod
-			if group = podGroup.FindString(fields[2][len(outer)-1:] + "/"); group != "" {
+			group = podGroup.FindString(fields[2][len(outer)-1:] + "/")
+			if group != "" {
 				group = strings.TrimSuffix(outer, "/") + group
 			}
 		}

@@ -142,7 +142,8 @@ func (s *session) follow(output io.Reader) (problem string) {
 		if m.Done+m.Restored > 0 {
 			s.progress.Compared.Store(before + m.Done + m.Restored)
 		}
-		if s.progress.Sent.Add(m.Added); m.Snapshot != "" {
+		s.progress.Sent.Add(m.Added)
+		if m.Snapshot != "" {
 			s.result.Snapshots = append(s.result.Snapshots, m.Snapshot)
 		}
 		if text := cmp.Or(m.Error.Message, m.Message); s.Verb != "backup" || !strings.HasSuffix(text, syscall.ENOENT.Error()) && m.Code != incomplete {

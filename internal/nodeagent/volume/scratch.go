@@ -83,7 +83,8 @@ func (s *session) makeScratch(ctx context.Context) (scratch *os.File, err error)
 	s.result.Pause.Reflinks = treecopy.CanClone(s.root + protocol.BackupFolder)
 	for i := 0; i < len(s.Folders) && !s.result.Pause.Reflinks; i++ {
 		size, err := treecopy.Size(s.Folders[i])
-		if needed += size; err != nil {
+		needed += size
+		if err != nil {
 			return nil, err
 		}
 	}

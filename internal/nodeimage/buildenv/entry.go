@@ -31,7 +31,8 @@ func useCache(ctx context.Context, o Options, change int) error {
 	}
 	lock.mutex.Lock()
 	defer lock.mutex.Unlock()
-	if lock.users += change; lock.users == 0 {
+	lock.users += change
+	if lock.users == 0 {
 		return platform.Unlock(lock.file)
 	}
 	return WaitForLock(ctx, o, lock.file, lock.file.Name())

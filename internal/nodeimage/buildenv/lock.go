@@ -62,7 +62,8 @@ func useUmask(change int) {
 	if umask.builds == 0 {
 		umask.before = platform.Umask(0o022)
 	}
-	if umask.builds += change; umask.builds == 0 {
+	umask.builds += change
+	if umask.builds == 0 {
 		platform.Umask(umask.before)
 	}
 }

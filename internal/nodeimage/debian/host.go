@@ -111,7 +111,8 @@ func (s settings) proxy(ctx context.Context, address *url.URL) (*url.URL, error)
 		proxy, _, _ = strings.Cut(strings.TrimSpace(string(output)), "\n")
 	}
 	config := httpproxy.FromEnvironment()
-	switch proxy = cmp.Or(proxy, option("proxy")); proxy {
+	proxy = cmp.Or(proxy, option("proxy"))
+	switch proxy {
 	case "DIRECT", "false":
 		return nil, nil
 	case "":

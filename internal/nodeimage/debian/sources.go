@@ -45,7 +45,8 @@ func readSources(aptDir string) ([]source, error) {
 			parse = parseSourceStanzas
 		}
 		for _, s := range parse(strings.TrimPrefix(string(data), "\ufeff")) {
-			if s.mirror = strings.TrimRight(listedMirror(s.mirror), "/"); usableMirror(s.mirror) {
+			s.mirror = strings.TrimRight(listedMirror(s.mirror), "/")
+			if usableMirror(s.mirror) {
 				sources = append(sources, s)
 			}
 		}

@@ -46,7 +46,8 @@ func (a *Acquisition) AskKubeadm(ctx context.Context, r catalog.Release) (catalo
 			named[match[1]] = "v" + match[2]
 		}
 	}
-	if r.NamedEtcd, r.NamedCoreDNS = named["etcd"], named["coredns"]; r.NamedEtcd == "" || r.NamedCoreDNS == "" {
+	r.NamedEtcd, r.NamedCoreDNS = named["etcd"], named["coredns"]
+	if r.NamedEtcd == "" || r.NamedCoreDNS == "" {
 		return r, fmt.Errorf("kubeadm %s names no releases of etcd and CoreDNS among its images %.100q; use a later slipway, or Kubernetes %s",
 			r.Version, images, r.Pinned)
 	}

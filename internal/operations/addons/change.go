@@ -212,7 +212,8 @@ func Rows(cluster *clusterv1.Cluster) (rows []Row) {
 	for _, name := range addons.All {
 		entry := cmp.Or(report.Addons[name], addons.Entry{State: "Off"})
 		if name == addons.LoadBalancer && entry.State == addons.Installed {
-			if entry.Detail = addons.Addresses(cluster); addons.OnNodeAddresses(cluster) {
+			entry.Detail = addons.Addresses(cluster)
+			if addons.OnNodeAddresses(cluster) {
 				entry.Detail = strings.TrimSuffix("the addresses of the nodes; "+entry.Warning, "; ")
 			}
 		}

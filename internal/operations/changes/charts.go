@@ -43,7 +43,8 @@ func (p *Proposal) AwaitCharts(ctx context.Context, deadline time.Time, report f
 			Report: func(pending string) { report("HelmChartProxy " + chart.Chart + ": " + pending) },
 		}.Until(ctx, func(ctx context.Context) (string, error) {
 			pending, failed := p.planner.chartState(ctx, client.ObjectKey{Namespace: namespace, Name: name}, chart)
-			if pending = phrase.OneLine(pending); !failed || pending == "" {
+			pending = phrase.OneLine(pending)
+			if !failed || pending == "" {
 				wellAt = p.planner.Now()
 			} else if p.planner.Now().Sub(wellAt) > chartGrace {
 				return "", late(pending)

@@ -32,7 +32,8 @@ func (p Planner) removeBaseFields(ctx context.Context, w *Write, after *unstruct
 		if err == nil {
 			old, err = converter.Convert(old, version, nil)
 		}
-		if w.baseUnread = err != nil; w.baseUnread {
+		w.baseUnread = err != nil
+		if w.baseUnread {
 			return after, failure
 		}
 		conversion.DropKept(old)
@@ -48,7 +49,8 @@ func (p Planner) removeBaseFields(ctx context.Context, w *Write, after *unstruct
 		}
 	}
 	m, wanted := &merger{}, w.before.DeepCopy()
-	if m.mergeMap(wanted.Object, fileFields(old), fileFields(w.Object), known); !m.removed {
+	m.mergeMap(wanted.Object, fileFields(old), fileFields(w.Object), known)
+	if !m.removed {
 		return after, failure
 	}
 	return p.tryPatch(ctx, w, wanted)
@@ -137,7 +139,8 @@ func (m *merger) merge(live, old, next any, known owners) any {
 			maps.DeleteFunc(live, func(field string, _ any) bool { return known.others["f:"+field] == nil })
 			m.removed = true
 		}
-		if m.mergeMap(live, before, after, known); len(live) == 0 && next == nil {
+		m.mergeMap(live, before, after, known)
+		if len(live) == 0 && next == nil {
 			return nil
 		}
 		return live
@@ -163,7 +166,8 @@ func (m *merger) mergeMap(live, old, next map[string]any, known owners) {
 		if old[field] == nil && next[field] == nil {
 			continue
 		}
-		if live[field] = m.merge(live[field], old[field], next[field], known.below("f:"+field)); live[field] == nil {
+		live[field] = m.merge(live[field], old[field], next[field], known.below("f:"+field))
+		if live[field] == nil {
 			delete(live, field)
 		}
 	}

@@ -123,7 +123,8 @@ func (p *pruner) prune(value any, owned, applied map[string]any, path string) an
 			delete(object, name)
 			p.paths = append(p.paths, (path + "." + name)[1:])
 		default:
-			if object[name] = p.prune(object[name], inner, innerApplied, path+"."+name); object[name] == nil {
+			object[name] = p.prune(object[name], inner, innerApplied, path+"."+name)
+			if object[name] == nil {
 				delete(object, name)
 			}
 		}

@@ -61,7 +61,8 @@ func waitForConnections(ctx context.Context, connections engine.Workloads, clust
 		return err == nil
 	}
 	_ = operations.Wait{Limit: workloadConnectTimeout, Interval: workloadConnectInterval}.Until(ctx, func(context.Context) (string, error) {
-		if clusters = slices.DeleteFunc(clusters, connected); len(clusters) > 0 {
+		clusters = slices.DeleteFunc(clusters, connected)
+		if len(clusters) > 0 {
 			return "not connected", nil
 		}
 		return "", nil

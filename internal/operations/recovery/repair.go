@@ -49,7 +49,8 @@ func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, 
 		if record.Cause != last.Cause && record.Cause != "" {
 			report(record.Cause)
 		}
-		if last = record; !record.Active() {
+		last = record
+		if !record.Active() {
 			return "", nil
 		}
 		return cmp.Or(record.Progress(), "waiting for the controllers"), nil

@@ -150,7 +150,8 @@ func (r *Request) storeKey(ctx context.Context, fileKey []byte) error {
 		if secret.Type != "" && secret.Type != restore.KeySecretType {
 			return fmt.Errorf("Secret %s exists for another purpose; give that one another name", secret.Name)
 		}
-		if secret.Type = restore.KeySecretType; secret.Data == nil {
+		secret.Type = restore.KeySecretType
+		if secret.Data == nil {
 			secret.Data = map[string][]byte{}
 		}
 		secret.Labels = map[string]string{clusterv1.ClusterNameLabel: r.cluster.Name}

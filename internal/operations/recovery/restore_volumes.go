@@ -39,7 +39,8 @@ func volumeBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Clus
 
 func onlyClaims(groups [][]volumetasks.Backup, wanted func(claim string) bool) (kept [][]volumetasks.Backup) {
 	for _, group := range groups {
-		if group = slices.DeleteFunc(slices.Clone(group), func(b volumetasks.Backup) bool { return !wanted(b.Claim) }); len(group) > 0 {
+		group = slices.DeleteFunc(slices.Clone(group), func(b volumetasks.Backup) bool { return !wanted(b.Claim) })
+		if len(group) > 0 {
 			kept = append(kept, group)
 		}
 	}

@@ -60,7 +60,8 @@ func (t Tasks) runAll(ctx context.Context, title string, parts []part, done func
 			}
 		})
 	}
-	if running.Wait(); ctx.Err() != nil {
+	running.Wait()
+	if ctx.Err() != nil {
 		failures = append(failures, errors.New("interrupted; the tasks that have begun continue"))
 	}
 	return errors.Join(failures...)

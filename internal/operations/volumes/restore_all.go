@@ -134,7 +134,8 @@ func (g *groupRestore) overwritten(spec storagev1.VolumeTaskSpec) *storagev1.Vol
 
 func (g *groupRestore) take(task *storagev1.VolumeTask) {
 	record := volumetasks.RecordOf(task)
-	if g.taken = append(g.taken, task.Spec.Claim); record.Step == volumetasks.Checking && task.Spec.Restore.Together {
+	g.taken = append(g.taken, task.Spec.Claim)
+	if record.Step == volumetasks.Checking && task.Spec.Restore.Together {
 		g.taken = Claims(g.group)
 	}
 	for _, volume := range record.Volumes {
@@ -152,7 +153,8 @@ func (g *groupRestore) rest(t Tasks) (commands []string) {
 		if slices.Contains(g.taken, b.Claim) {
 			continue
 		}
-		if commands = append(commands, t.RestoreCommand(spec)); spec.Restore.Together {
+		commands = append(commands, t.RestoreCommand(spec))
+		if spec.Restore.Together {
 			break
 		}
 	}

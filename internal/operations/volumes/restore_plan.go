@@ -219,7 +219,8 @@ func (t Tasks) AloneWarning(ctx context.Context, spec storagev1.VolumeTaskSpec) 
 			others = append(others, path.Base(entry.Claim))
 		}
 	}
-	if spec.Restore.Together = true; len(others) == 0 {
+	spec.Restore.Together = true
+	if len(others) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s was saved together with %s. Restored alone, it does not fit the present data there, and a database may not start. "+

@@ -173,7 +173,8 @@ func (t Tasks) follow(ctx context.Context, task *storagev1.VolumeTask, stuck fun
 		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(task), current); err != nil {
 			return "", err
 		}
-		if *task = *current; volumetasks.Step(task.Status.Step).Ended() || stuck() {
+		*task = *current
+		if volumetasks.Step(task.Status.Step).Ended() || stuck() {
 			return "", nil
 		} else if task.Status.Step != "" && t.Report != nil {
 			t.Report(task.Status)

@@ -159,7 +159,8 @@ type LimitedWriter struct {
 }
 
 func (w *LimitedWriter) Write(data []byte) (int, error) {
-	if w.Room -= int64(len(data)); w.Room < 0 {
+	w.Room -= int64(len(data))
+	if w.Room < 0 {
 		return 0, errors.New("the machine sends too much data")
 	}
 	return w.To.Write(data)

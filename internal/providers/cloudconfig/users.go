@@ -125,7 +125,8 @@ func stringOrList(name string, node yaml.Node, separator string) ([]string, erro
 	case node.Kind == yaml.ScalarNode:
 		var values []string
 		for value := range strings.SplitSeq(node.Value, separator) {
-			if value = strings.TrimSpace(value); value != "" {
+			value = strings.TrimSpace(value)
+			if value != "" {
 				values = append(values, value)
 			}
 		}

@@ -59,7 +59,8 @@ func (a *archive) lacks(blob ocispec.Descriptor) bool {
 
 // visit skips incomplete images: an index lists all platforms, also if only one was saved.
 func (a *archive) visit(name string, entry ocispec.Descriptor) error {
-	if a.visited++; a.visited > maxEntries {
+	a.visited++
+	if a.visited > maxEntries {
 		return errors.New("too many manifests")
 	}
 	if a.lacks(entry) {

@@ -57,7 +57,8 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) (n no
 	processor, list, _ := strings.Cut(output.String(), "\n")
 	n.architecture = strings.NewReplacer("x86_64", "amd64", "aarch64", "arm64").Replace(processor)
 	for _, found := range imageLine.FindAllStringSubmatch(list, -1) {
-		if n.digests[found[1]] = found[2]; found[3] != "" {
+		n.digests[found[1]] = found[2]
+		if found[3] != "" {
 			n.loaded[found[1]] = found[3]
 		}
 	}

@@ -158,7 +158,8 @@ func (r *Responder) add(ctx context.Context, secret *corev1.Secret, key string, 
 func (r *Responder) count(namespace string, change int) int {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if r.running[namespace] += change; r.running[namespace] == 0 {
+	r.running[namespace] += change
+	if r.running[namespace] == 0 {
 		delete(r.running, namespace)
 	}
 	return r.running[namespace]

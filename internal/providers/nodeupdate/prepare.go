@@ -40,7 +40,8 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 		return err
 	}
 	staging, space, source := access.Staging{Version: prepare.To, Image: prepare.Image}, spaceForFiles, ""
-	if staging.Programs = !on.node.Updater.HasPrograms(prepare.To, prepare.Image); staging.Programs {
+	staging.Programs = !on.node.Updater.HasPrograms(prepare.To, prepare.Image)
+	if staging.Programs {
 		space, source = spaceForPrograms, sourceOf(ctx, on, staging)
 	}
 	base, _ := json.Marshal([]any{prepare.From, prepare.Old}) // plain structures

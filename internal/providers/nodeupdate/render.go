@@ -38,7 +38,8 @@ func render(on target, prepare inplace.Prepare, in bootstrap.Input, facts protoc
 	}
 	owned, configuration := pathsOf(after), ""
 	// Hosts of earlier versions lack these patches, which must not cause a restart.
-	if steps = on.node.Updater.Adapt(steps); facts.QuickProbes || prepare.From != prepare.To {
+	steps = on.node.Updater.Adapt(steps)
+	if facts.QuickProbes || prepare.From != prepare.To {
 		steps = cloudconfig.WithQuickStaticPods(steps)
 	}
 	steps = slices.DeleteFunc(steps, func(step cloudconfig.Step) bool {

@@ -71,7 +71,8 @@ func hasDeleteAnnotation(h *host) bool {
 // failure domain.
 func firstToDelete(s state, candidates []*host, count int) []*host {
 	candidates = where(candidates, notHeld)
-	if count = min(count, len(candidates), batchSize); count <= 0 {
+	count = min(count, len(candidates), batchSize)
+	if count <= 0 {
 		return nil
 	}
 	ordered := where(candidates, func(h *host) bool { return h.machine == nil })

@@ -91,10 +91,12 @@ func (s Snapshot) selects(host metav1.Object) bool {
 func adoptable(h *host) bool { return h.Annotations[hosts.BootstrapSecretAnnotation] != "" }
 
 func (s Snapshot) paused() (paused bool, why string) {
-	if paused, why = lifecycle.Paused(s.Cluster, s.Pool); paused || s.MachinePool == nil {
+	paused, why = lifecycle.Paused(s.Cluster, s.Pool)
+	if paused || s.MachinePool == nil {
 		return paused, why
 	}
-	if paused, _ = lifecycle.Paused(nil, s.MachinePool); paused {
+	paused, _ = lifecycle.Paused(nil, s.MachinePool)
+	if paused {
 		why = fmt.Sprintf("MachinePool %s has the annotation %s", s.MachinePool.Name, clusterv1.PausedAnnotation)
 	}
 	return paused, why

@@ -86,7 +86,8 @@ func (r *Responder) watch(ctx context.Context) error {
 			if !ok {
 				return nil // the server has ended the watch
 			}
-			if expired = nil; event.Type != watch.Deleted {
+			expired = nil
+			if event.Type != watch.Deleted {
 				err = r.answer(ctx, asked)
 				expired = time.After(time.Until(r.expires))
 			}

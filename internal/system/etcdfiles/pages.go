@@ -113,7 +113,8 @@ func checkDatabase(file *io.SectionReader) (revision int64, err error) {
 }
 
 func (d *database) read(from *io.SectionReader, offset, length int64) ([]byte, error) {
-	if d.unread -= length; d.unread < 0 || offset+length > from.Size() {
+	d.unread -= length
+	if d.unread < 0 || offset+length > from.Size() {
 		return nil, errors.New("a page is shorter than its content")
 	}
 	content := make([]byte, length)
@@ -174,7 +175,8 @@ func (d *database) visitKey(page *io.SectionReader, at int64, element []byte, in
 	if bytes.Compare(in.lastKey, key) >= 0 {
 		return errors.New("its keys are out of order")
 	}
-	if in.lastKey = key; in.name == revisionBucket {
+	in.lastKey = key
+	if in.name == revisionBucket {
 		if len(key) < revisionKey || key[8] != '_' {
 			return errors.New("a key is no revision")
 		}

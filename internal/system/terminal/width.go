@@ -48,7 +48,8 @@ func Truncate(text string, columns int) string {
 // Prefix returns the longest prefix that fits into a number of columns.
 func Prefix(text string, columns int) string {
 	for i, r := range text {
-		if columns -= runeWidth(r); columns < 0 {
+		columns -= runeWidth(r)
+		if columns < 0 {
 			return text[:i]
 		}
 	}
@@ -60,7 +61,8 @@ func Suffix(text string, columns int) string {
 	end := len(text)
 	for end > 0 {
 		r, size := utf8.DecodeLastRuneInString(text[:end])
-		if columns -= runeWidth(r); columns < 0 {
+		columns -= runeWidth(r)
+		if columns < 0 {
 			break
 		}
 		end -= size

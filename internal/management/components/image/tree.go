@@ -92,7 +92,8 @@ func (t *tree) addLayer(from io.Reader) error {
 		} else if err != nil {
 			return fmt.Errorf("layer %d is no tar archive: %w", t.layer, err)
 		}
-		if t.entries++; t.entries > maxEntries || len(header.Name) > maxPath || len(header.Linkname) > maxPath {
+		t.entries++
+		if t.entries > maxEntries || len(header.Name) > maxPath || len(header.Linkname) > maxPath {
 			return errors.New("it has too many files, or too long names")
 		}
 		if err := t.count(header.Size + int64(len(header.Name)+len(header.Linkname))); err != nil {

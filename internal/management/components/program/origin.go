@@ -70,7 +70,8 @@ func (s *Store) Download(ctx context.Context, provider string, file *File, progr
 	if file.Origin == nil {
 		return nil
 	}
-	if file.path = s.find(provider, file.key); file.path != "" {
+	file.path = s.find(provider, file.key)
+	if file.path != "" {
 		return nil
 	}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
@@ -163,7 +164,8 @@ func (s *Store) changeOrigins(provider string, change func([]Origin) []Origin) e
 		return err
 	}
 	before := len(all)
-	if all[provider] = change(all[provider]); len(all[provider]) == 0 {
+	all[provider] = change(all[provider])
+	if len(all[provider]) == 0 {
 		delete(all, provider)
 	}
 	text, err := json.MarshalIndent(all, "", "  ")

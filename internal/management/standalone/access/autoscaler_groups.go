@@ -65,7 +65,8 @@ func (g group) annotateCommand() string {
 
 // ReadAutoscaler finds the groups of a Cluster. It refuses a Cluster in which the autoscaler would scale nothing.
 func (m Manager) ReadAutoscaler(ctx context.Context, cluster *clusterv1.Cluster) (a Autoscaler, err error) {
-	if a.Cluster = cluster; cluster.DeletionTimestamp != nil {
+	a.Cluster = cluster
+	if cluster.DeletionTimestamp != nil {
 		return a, fmt.Errorf("Cluster %s is being deleted", cluster.Name)
 	}
 	if a.groups, err = m.readGroups(ctx, cluster); err != nil {

@@ -141,7 +141,8 @@ func DecryptValues(d datadir.Dir, values [][]byte) ([][]byte, error) {
 	for i, value := range values {
 		if box, encrypted := bytes.CutPrefix(value, []byte(secretboxPrefix)); encrypted {
 			var ok bool
-			if values[i], ok = decrypt(keys, box); !ok {
+			values[i], ok = decrypt(keys, box)
+			if !ok {
 				return nil, &datadir.DamageError{Problem: "the objects are encrypted with another key than that in " + d.EncryptionPath(), NextStep: d.RestoreFileAdvice()}
 			}
 		}

@@ -116,7 +116,8 @@ func NewSource(namespace string, settings helmv1.ReleaseSettings, get Getter) (h
 			return helm.Source{}, fmt.Errorf("credentials: %w", err)
 		}
 		entry := cmp.Or(login.Key, "config.json")
-		if source.DockerConfig = secret.Data[entry]; login.Key == "" && len(source.DockerConfig) == 0 {
+		source.DockerConfig = secret.Data[entry]
+		if login.Key == "" && len(source.DockerConfig) == 0 {
 			source.DockerConfig = secret.Data[corev1.DockerConfigJsonKey]
 			// Unlike config.json, a password names no server. Another namespace could send it to a server of its own.
 			if secret.Namespace == namespace {
@@ -132,7 +133,8 @@ func NewSource(namespace string, settings helmv1.ReleaseSettings, get Getter) (h
 		if err != nil {
 			return helm.Source{}, fmt.Errorf("caSecret: %w", err)
 		}
-		if source.CA = secret.Data["ca.crt"]; len(source.CA) == 0 {
+		source.CA = secret.Data["ca.crt"]
+		if len(source.CA) == 0 {
 			return helm.Source{}, fmt.Errorf("caSecret: Secret %s has no entry ca.crt; add it", secret.Name)
 		}
 	}

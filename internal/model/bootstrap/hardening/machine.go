@@ -35,7 +35,8 @@ func OnHosts(cluster *clusterv1.Cluster) bool {
 // Apply returns the spec with the defaults.
 func (m Machine) Apply(spec bootstrapv1.KubeadmConfigSpec) (bootstrapv1.KubeadmConfigSpec, error) {
 	mode := ModeOf(m.Entry)
-	if spec = m.AdaptFiles(spec); mode == Off || !m.ControlPlane {
+	spec = m.AdaptFiles(spec)
+	if mode == Off || !m.ControlPlane {
 		return spec, nil
 	}
 	err := mode.check(m.Cluster, spec, func(file bootstrapv1.File) bool {
@@ -80,7 +81,8 @@ func addFile(spec *bootstrapv1.KubeadmConfigSpec, name, content string) {
 func (m Machine) content(file bootstrapv1.File) []byte {
 	content := []byte(file.Content)
 	if from := file.ContentFrom.Secret; from.Name != "" {
-		if content = m.Secret(from.Name, from.Key); content == nil {
+		content = m.Secret(from.Name, from.Key)
+		if content == nil {
 			return nil
 		}
 	}

@@ -72,7 +72,8 @@ func Encode(config v2.Config, version string) ([]byte, error) {
 		return json.Marshal(config)
 	}
 	converted, lost := convert(config)
-	if lost = append(lost, converted.conflicts()...); len(lost) > 0 {
+	lost = append(lost, converted.conflicts()...)
+	if len(lost) > 0 {
 		return nil, fmt.Errorf("%s cannot be written in version %s; change that, or use version %s", lost[0], Version3, Version2)
 	}
 	return json.Marshal(converted)

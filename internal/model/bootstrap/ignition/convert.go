@@ -155,7 +155,8 @@ func (s *Storage) addNodes(old v2.Config) (complete bool) {
 		add(&s.Directories, directory.Node, Node{Mode: directory.Mode})
 	}
 	for _, file := range slices.Concat(old.Storage.Files, networkFiles(old.Networkd)) {
-		if file.Contents.Source = cmp.Or(file.Contents.Source, "data:,"); file.Append {
+		file.Contents.Source = cmp.Or(file.Contents.Source, "data:,")
+		if file.Append {
 			add(&s.Files, file.Node, Node{Mode: file.Mode, Append: []v2.FileContents{file.Contents}})
 		} else {
 			add(&s.Files, file.Node, Node{Mode: file.Mode, Contents: file.Contents, Overwrite: true})

@@ -130,13 +130,15 @@ func describe(found report.Report, selected func(report.Entry) bool) string {
 			continue
 		}
 		text := citation.ReplaceAllString(entry.Message, "")
-		if text = cmp.Or(causes[text], text); entry.Line > 0 {
+		text = cmp.Or(causes[text], text)
+		if entry.Line > 0 {
 			text = fmt.Sprintf("line %d: %s", entry.Line, text)
 		}
 		texts = append(texts, text)
 	}
 	const most = 3
-	if texts = slices.Compact(texts); len(texts) > most {
+	texts = slices.Compact(texts)
+	if len(texts) > most {
 		texts = append(texts[:most], fmt.Sprintf("and %d more", len(texts)-most))
 	}
 	return strings.Join(texts, ", ")

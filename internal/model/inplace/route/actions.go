@@ -103,7 +103,8 @@ func Cancel(machine *clusterv1.Machine, now time.Time) plan.Decision {
 // CancelBecause is Cancel with another reason.
 func CancelBecause(machine *clusterv1.Machine, now time.Time, reason string) plan.Decision {
 	record := inplace.RecordOf(machine).At(inplace.CleaningUp, now)
-	if record.Damaged = record.Damaged || inplace.RecordOf(machine).Interrupted; record.Damaged {
+	record.Damaged = record.Damaged || inplace.RecordOf(machine).Interrupted
+	if record.Damaged {
 		record.Problem = cmp.Or(record.Problem, reason)
 	}
 	return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record, reason))
@@ -137,7 +138,8 @@ func (p Part) Write(object *contract.Object) []plan.Action {
 	if p.Template != "" {
 		annotations[clusterv1.TemplateClonedFromNameAnnotation], annotations[contract.TemplateRevisionAnnotation] = p.Template, p.Revision
 	}
-	if delete(annotations, inplace.ImageAnnotation); p.Image() != current.Image() {
+	delete(annotations, inplace.ImageAnnotation)
+	if p.Image() != current.Image() {
 		annotations[inplace.ImageAnnotation] = p.Image()
 	}
 	spec := copySpec(p.withImage(current.Image()).Spec)

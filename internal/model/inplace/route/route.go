@@ -48,7 +48,8 @@ func (c Change) Route(answer *Answer) Route {
 	if r.Obstacle != "" {
 		return r
 	}
-	if r.Obstacle = c.builtInObstacle(); r.Obstacle == "" || answer == nil {
+	r.Obstacle = c.builtInObstacle()
+	if r.Obstacle == "" || answer == nil {
 		return r
 	}
 	r.Obstacle, r.Pending, r.Extension = "", answer.Problem, true

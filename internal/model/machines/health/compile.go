@@ -91,7 +91,8 @@ func (e *Expression) compile(text string) error {
 	if _, err := e.inspect(ast.NavigateAST(tree.NativeRep())); err != nil {
 		return err
 	}
-	if tree, issues = env.Check(tree); issues.Err() != nil {
+	tree, issues = env.Check(tree)
+	if issues.Err() != nil {
 		return firstIssue(issues)
 	}
 	if !tree.OutputType().IsExactType(cel.BoolType) {

@@ -29,7 +29,8 @@ var conditionPaths = [][]string{{"status", "v1beta2", "conditions"}, {"status", 
 // malformed describes the defect of an invalid condition.
 func (o *Object) Condition(conditionType string) (condition *metav1.Condition, malformed string) {
 	for _, path := range conditionPaths {
-		if condition, malformed = o.conditionAt(path, conditionType); condition != nil || malformed != "" {
+		condition, malformed = o.conditionAt(path, conditionType)
+		if condition != nil || malformed != "" {
 			break
 		}
 	}
@@ -49,7 +50,8 @@ func (o *Object) conditionAt(path []string, conditionType string) (condition *me
 		}
 		read, plain := plainCondition(fields)
 		if !plain {
-			if read, malformed = decodeCondition(fields); malformed != "" {
+			read, malformed = decodeCondition(fields)
+			if malformed != "" {
 				return nil, malformed
 			}
 		}

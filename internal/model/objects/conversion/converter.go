@@ -103,7 +103,8 @@ func (k convertedKind) toStored(e environment, old object) object {
 		setSpecIfEqual(stored, restored, k.plainStored(e, k.plainOld(e, restored)), specOf(stored))
 	}
 	var difference comparison
-	if difference.compare(nil, specOf(old), k.plainOld(e, specOf(stored)), 0); len(difference.lost) > 0 {
+	difference.compare(nil, specOf(old), k.plainOld(e, specOf(stored)), 0)
+	if len(difference.lost) > 0 {
 		annotate(stored, object{clusterv1.V1Beta1FieldsAnnotation: difference.lost})
 	}
 	return stored
@@ -148,7 +149,8 @@ func setSpecIfEqual(target, restored, with, without object) {
 func (k convertedKind) plainStored(e environment, old object) object {
 	stored := k.form.toStored(e, copyOf(old)).(object)
 	metadata := take(stored, "metadata")
-	if dropUnset(stored, k.stored); metadata != nil {
+	dropUnset(stored, k.stored)
+	if metadata != nil {
 		stored["metadata"] = metadata
 	}
 	return stored

@@ -131,7 +131,8 @@ func restore(into object, values []kept, schema *props) {
 			inner := object{}
 			parent[name], parent = inner, inner
 		}
-		if parent[value.Path[last]] = value.Value; value.Value == nil && !value.Null {
+		parent[value.Path[last]] = value.Value
+		if value.Value == nil && !value.Null {
 			delete(parent, value.Path[last])
 		}
 	}

@@ -73,7 +73,8 @@ func (s *statusForm) toStored(e environment, value any) any {
 	values, conditions := s.compute(stored)
 	for name, one := range written {
 		if list, isList := one.([]any); isList {
-			if list = withoutComputed(list, conditions, s.copies); len(list) == 0 {
+			list = withoutComputed(list, conditions, s.copies)
+			if len(list) == 0 {
 				continue
 			}
 			one = list

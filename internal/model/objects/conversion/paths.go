@@ -38,7 +38,8 @@ func take(from object, path string) any {
 		return value
 	}
 	inner, isObject := value.(object)
-	if value = take(inner, rest); isObject && len(inner) == 0 {
+	value = take(inner, rest)
+	if isObject && len(inner) == 0 {
 		delete(from, name)
 	}
 	return value
@@ -65,7 +66,8 @@ func takeSchema(from *props, path string) (taken props, found bool) {
 	taken, found = from.Properties[name]
 	if found && nested {
 		parent := taken
-		if taken, found = takeSchema(&parent, rest); len(parent.Properties) > 0 {
+		taken, found = takeSchema(&parent, rest)
+		if len(parent.Properties) > 0 {
 			return taken, found
 		}
 	}
@@ -109,7 +111,8 @@ func dropUnset(value any, schema *props) {
 			if !known {
 				continue
 			}
-			if dropUnset(inner, &property); isUnset(inner, &property) {
+			dropUnset(inner, &property)
+			if isUnset(inner, &property) {
 				delete(value, name)
 			}
 		}

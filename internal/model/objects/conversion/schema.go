@@ -92,7 +92,8 @@ func fitsAt(schema *props, path []string, value any) bool {
 		if schema.XPreserveUnknownFields != nil {
 			return true
 		}
-		if schema = schemaOf(schema, element); schema == nil {
+		schema = schemaOf(schema, element)
+		if schema == nil {
 			return false
 		}
 	}

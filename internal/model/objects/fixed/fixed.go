@@ -102,7 +102,8 @@ func Labels(cluster metav1.Object) map[string]string {
 	}
 	inEffect := map[string]string{}
 	maps.Copy(inEffect, labels)
-	if inEffect[NetworkLabel] = *record.Label; *record.Label == "" {
+	inEffect[NetworkLabel] = *record.Label
+	if *record.Label == "" {
 		delete(inEffect, NetworkLabel)
 	}
 	return inEffect

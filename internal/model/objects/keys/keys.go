@@ -69,7 +69,8 @@ func IsState(name string) bool {
 // Read returns an annotation. Only package effective reads the ones with a Field.
 // With an error its value is invalid, or it is missing beside a similar key. Callers then keep the present state.
 func Read(object metav1.Object, name string) (value string, found bool, err error) {
-	if value, found = object.GetAnnotations()[name]; found {
+	value, found = object.GetAnnotations()[name]
+	if found {
 		return value, true, byName[name].check(value)
 	}
 	if _, isLabel := object.GetLabels()[name]; isLabel {

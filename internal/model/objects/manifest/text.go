@@ -147,7 +147,8 @@ func isSeparator(line string) (ends bool, problem string) {
 	if !found {
 		return false, ""
 	}
-	if after = strings.TrimSpace(after); after != "" && after[0] != '#' {
+	after = strings.TrimSpace(after)
+	if after != "" && after[0] != '#' {
 		return false, "a line that begins with --- or ... separates documents; only a comment may follow"
 	}
 	return true, ""
@@ -156,7 +157,8 @@ func isSeparator(line string) (ends bool, problem string) {
 // isEmpty reports whether the document has only blank lines, comments and the %YAML directive.
 func (d document) isEmpty() bool {
 	for line := range strings.Lines(d.text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' && !strings.HasPrefix(line, "%YAML") {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' && !strings.HasPrefix(line, "%YAML") {
 			return false
 		}
 	}

@@ -98,7 +98,8 @@ func errorLine(text string, fault error) int {
 // syntaxHint explains frequent mistakes in a line; empty for none.
 func syntaxHint(text string, number int) string {
 	for line := range strings.Lines(text) {
-		if number--; number > 0 {
+		number--
+		if number > 0 {
 			continue
 		}
 		content := strings.TrimLeft(line, " ")
@@ -164,7 +165,8 @@ func (t *syntaxTree) measure(node *yaml.Node, level int) (expandedSize, error) {
 			return expandedSize{}, err
 		}
 		all.depth = max(all.depth, 1+inner.depth)
-		if all.size += inner.size; all.size > t.maxSize {
+		all.size += inner.size
+		if all.size > t.maxSize {
 			return wrong("the value is too large after the expansion of aliases; use fewer of them")
 		}
 	}

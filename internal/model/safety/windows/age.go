@@ -21,7 +21,8 @@ func (g Gate) Aged(machine metav1.Object, now time.Time) (aged bool, due time.Ti
 		return false, time.Time{}
 	}
 	share := time.Duration(crc32.ChecksumIEEE([]byte(lifecycle.FirstUID(machine))) % 1000)
-	if due = lifecycle.Created(machine).Add(g.MaxAge - g.MaxAge/10000*share); due.After(now) {
+	due = lifecycle.Created(machine).Add(g.MaxAge - g.MaxAge/10000*share)
+	if due.After(now) {
 		return false, due
 	}
 	return true, time.Time{}

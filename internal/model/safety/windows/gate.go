@@ -107,7 +107,8 @@ func evaluate(policies []*maintenancev1.MaintenancePolicy, now time.Time) (gate 
 func (g *Gate) findChange(schedules []schedule, now time.Time) {
 	names, limit := "MaintenancePolicy "+plan.JoinFirst(g.Policies, 3, " and "), now.Add(horizon)
 	change, zone := nextClosing(schedules, now, limit)
-	if g.Closed = change.Equal(now); g.Closed {
+	g.Closed = change.Equal(now)
+	if g.Closed {
 		change, zone = nextOpening(schedules, now, limit)
 	}
 	g.Recheck = change.UTC()

@@ -22,7 +22,8 @@ const QueueUpgradesAnnotation = "slipway.dev/queue-upgrades"
 func Pending(object plan.Object) []Hook {
 	var pending []Hook
 	for name := range strings.SplitSeq(object.GetAnnotations()[runtimev1.PendingHooksAnnotation], ",") {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			pending = append(pending, Hook(name))
 		}
 	}

@@ -63,7 +63,8 @@ func MetadataOf(claim *corev1.PersistentVolumeClaim) Metadata {
 		return Metadata{}
 	}
 	for _, key := range longestLast {
-		if size += sizeOf(map[string]string{key: m.Annotations[key]}); size > maxMetadata {
+		size += sizeOf(map[string]string{key: m.Annotations[key]})
+		if size > maxMetadata {
 			delete(m.Annotations, key)
 		}
 	}

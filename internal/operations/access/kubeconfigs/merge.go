@@ -146,7 +146,8 @@ func (m *merger) chooseFile() error {
 		if samePath(path, m.Generated) {
 			continue
 		}
-		if last = path; exists {
+		last = path
+		if exists {
 			existing = cmp.Or(existing, path)
 		}
 		if len(documents[i].marked(contexts, m.id)) > 0 {

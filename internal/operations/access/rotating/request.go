@@ -37,7 +37,8 @@ func Request(ctx context.Context, c client.Client, key client.ObjectKey, now tim
 		if err != nil {
 			return nil, "", fmt.Errorf("cannot rotate the authorities of Cluster %s: %w", key, err)
 		}
-		if started = !authorities.Pending(cluster); !started {
+		started = !authorities.Pending(cluster)
+		if !started {
 			request = cmp.Or(cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], progress.Request)
 			return nil, "", nil
 		}

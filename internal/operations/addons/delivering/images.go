@@ -93,7 +93,8 @@ func (l Loader) Forget(ctx context.Context, names []string) error {
 	}
 	full := make([]string, len(names))
 	for i, name := range names {
-		if full[i], _ = delivery.FullName(name); !slices.Contains(delivery.Names(listed.Items), full[i]) {
+		full[i], _ = delivery.FullName(name)
+		if !slices.Contains(delivery.Names(listed.Items), full[i]) {
 			return fmt.Errorf("Cluster %s has no loaded image %q; list them with: %s", l.Cluster.Name, name,
 				shell.Command("slipway image list --cluster %s%s", l.Cluster.Name, operations.NamespaceFlag(l.Cluster.Namespace)))
 		}

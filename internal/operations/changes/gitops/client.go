@@ -124,7 +124,8 @@ func (c *warningClient) show(warning string) {
 	if len(c.shown) > maxWarnings || slices.Contains(c.shown, warning) {
 		return
 	}
-	if c.shown = append(c.shown, warning); len(c.shown) > maxWarnings {
+	c.shown = append(c.shown, warning)
+	if len(c.shown) > maxWarnings {
 		warning = "Such tools manage further objects of this change, which are not listed."
 	}
 	c.warn(warning)

@@ -42,7 +42,8 @@ func changeWarnings(subject, writer string, before, after metav1.Object) (warnin
 		}
 		var paths []string
 		lost.Leaves().Iterate(func(path fieldpath.Path) { paths = append(paths, pathText(path)) })
-		if slices.Sort(paths); len(paths) > 0 {
+		slices.Sort(paths)
+		if len(paths) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s manages %s of %s, and may undo this change. Make it in %s.",
 				owner.Name, plan.JoinFirst(slices.Compact(paths), mostFields, ", "), subject, owner.Source))
 		}

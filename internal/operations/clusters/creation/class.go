@@ -123,7 +123,8 @@ func groupName(class string) string {
 		}
 		return '-'
 	}, strings.ToLower(class))
-	if name = strings.Trim(name[:min(len(name), 40)], "-"); name == "" {
+	name = strings.Trim(name[:min(len(name), 40)], "-")
+	if name == "" {
 		return "workers"
 	}
 	return name
@@ -188,7 +189,8 @@ func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *
 	default:
 		spec.OtherProvider = true
 	}
-	if cluster.Labels, cluster.Annotations = spec.podMetadata(); objects.ControlPlaneMachines == nil {
+	cluster.Labels, cluster.Annotations = spec.podMetadata()
+	if objects.ControlPlaneMachines == nil {
 		delete(cluster.Annotations, workerless.Annotation) // a hosted control plane has no Nodes
 	}
 	return objects, spec.CheckAddons()

@@ -49,7 +49,8 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 	endpoint := &spec.ControlPlaneEndpoint
 	if host, port, err := net.SplitHostPort(endpoint.Host); err == nil {
 		number, err := strconv.ParseUint(port, 10, 16)
-		if endpoint.Host, endpoint.Port = host, int32(number); err != nil {
+		endpoint.Host, endpoint.Port = host, int32(number)
+		if err != nil {
 			endpoint.Port = 0
 		}
 	}

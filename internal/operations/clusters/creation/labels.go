@@ -60,7 +60,8 @@ func keepLabels(object, live *unstructured.Unstructured) {
 			kept[key] = value
 		}
 	}
-	if object.SetLabels(nil); len(kept) > 0 {
+	object.SetLabels(nil)
+	if len(kept) > 0 {
 		object.SetLabels(kept)
 	}
 }

@@ -84,7 +84,8 @@ func (r TemplateRequest) Render(ctx context.Context, c client.Reader, release co
 			return nil, err
 		}
 	}
-	if t.Cluster = find(t.Objects, clustertree.ClusterKind, r.Name); t.Cluster != nil && t.class == nil {
+	t.Cluster = find(t.Objects, clustertree.ClusterKind, r.Name)
+	if t.Cluster != nil && t.class == nil {
 		t.class = find(t.Objects, classKind, classOf(t.Cluster).Name)
 	}
 	return t, t.applyFlags(r)

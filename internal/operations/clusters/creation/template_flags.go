@@ -180,7 +180,8 @@ func (t *Rendered) setRanges(r TemplateRequest) error {
 func (t *Rendered) setRange(r TemplateRequest, flag, value, field string, settings ...string) ([]string, error) {
 	path := []string{"spec", "clusterNetwork", field, "cidrBlocks"}
 	ranges, _, _ := unstructured.NestedStringSlice(t.Cluster.Object, path...)
-	if value = strings.TrimSpace(value); !r.Given(flag) || slices.Contains(ranges, value) {
+	value = strings.TrimSpace(value)
+	if !r.Given(flag) || slices.Contains(ranges, value) {
 		return ranges, nil
 	}
 	refuse := func(format string, values ...any) ([]string, error) {

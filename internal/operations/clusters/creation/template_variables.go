@@ -88,7 +88,8 @@ func (v variables) use(template components.Template) {
 		case workersVariable:
 			v.values[name] = cmp.Or(value, "0")
 		case versionVariable: // a default of the template is as unlikely to have a machine image as ours
-			if v.optional[name] = false; value != "" {
+			v.optional[name] = false
+			if value != "" {
 				v.values[name] = value
 			}
 		default:

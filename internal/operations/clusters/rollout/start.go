@@ -66,7 +66,8 @@ func (a Await) Run(ctx context.Context, deadline time.Time) (tree clustertree.Tr
 		for ; err == nil; err = a.Watch(ctx) {
 			reading, cancel := operations.ForCheck(ctx, deadline) // a watch may outlast the context of this check
 			notStarted, tree, err = a.Read(reading)
-			if cancel(); err != nil {
+			cancel()
+			if err != nil {
 				break
 			}
 			// The status of a paused cluster is not kept up to date.

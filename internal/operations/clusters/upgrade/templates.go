@@ -106,7 +106,8 @@ func (r Request) copyTemplate(e *Edit, cluster *clusterv1.Cluster, old *unstruct
 	} else if err != nil {
 		return err
 	}
-	if e.Template, e.NewTemplate = template, template.GetName(); exists {
+	e.Template, e.NewTemplate = template, template.GetName()
+	if exists {
 		e.Template = addOwner(template, cluster)
 	}
 	return nil

@@ -34,13 +34,15 @@ func (a *addition) identities(ctx context.Context, flag string, settings sshSett
 	var skipped error
 	for _, file := range settings.identityFiles {
 		found, err := a.identitiesOf(file, settings.certificateFiles)
-		if all = append(all, found...); !errors.Is(err, fs.ErrNotExist) {
+		all = append(all, found...)
+		if !errors.Is(err, fs.ErrNotExist) {
 			skipped = cmp.Or(skipped, err)
 		}
 	}
 	if old != nil {
 		key, err := a.storedKey(ctx, old.KeySecret)
-		if skipped = cmp.Or(skipped, err); err == nil {
+		skipped = cmp.Or(skipped, err)
+		if err == nil {
 			all = append(all, identity{key.public, func() (*privateKey, error) { return key, nil }})
 		}
 	}

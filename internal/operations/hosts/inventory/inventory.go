@@ -131,7 +131,8 @@ func (v Inventory) wait(ctx context.Context, awaited []hostsv1.Host, participle 
 	var remaining []hostsv1.Host
 	err := operations.Wait{Limit: limit, Late: errors.New}.Until(ctx, func(ctx context.Context) (string, error) {
 		all, err := List(ctx, v.Client, v.Namespace)
-		if remaining = nil; err != nil {
+		remaining = nil
+		if err != nil {
 			return "", err
 		}
 		var late []string

@@ -28,7 +28,8 @@ import (
 func (v Inventory) Maintain(ctx context.Context, name string, allowOutage bool, limit time.Duration) error {
 	host, err := v.annotate(ctx, name, func(host *hostsv1.Host) (string, error) {
 		value := "true"
-		if allowOutage = allowOutage || host.Annotations[hostsv1.MaintenanceAnnotation] == hostcare.AllowOutage; allowOutage {
+		allowOutage = allowOutage || host.Annotations[hostsv1.MaintenanceAnnotation] == hostcare.AllowOutage
+		if allowOutage {
 			value = hostcare.AllowOutage
 		}
 		return `"` + value + `"`, v.checkMaintenance(ctx, host, allowOutage)

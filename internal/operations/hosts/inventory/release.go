@@ -151,7 +151,8 @@ func (v Inventory) whileUnchanged(ctx context.Context, host *hostsv1.Host, write
 		if err := v.Client.Get(ctx, client.ObjectKeyFromObject(host), current); err != nil {
 			return err
 		}
-		if *host = *current; host.UID != uid || host.Generation != generation {
+		*host = *current
+		if host.UID != uid || host.Generation != generation {
 			return errors.New("it has changed meanwhile; run the command again")
 		}
 	}

@@ -200,7 +200,8 @@ func (g *rolling) step(pool []hostsv1.Host) bool {
 // giveBack frees a Host in a copy of the Hosts. One that does not answer goes to quarantine.
 func giveBack(host *hostsv1.Host) {
 	host.Spec.Claim, host.Status.State = nil, hostsv1.HostAvailable
-	if host.Status.Findings = hosts.LastingErrors(host); len(host.Status.Findings) > 0 {
+	host.Status.Findings = hosts.LastingErrors(host)
+	if len(host.Status.Findings) > 0 {
 		host.Status.State = hostsv1.HostUnfit
 	}
 	if conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse) {

@@ -43,7 +43,8 @@ func validAddress(text string) bool {
 func parseDestination(text string) (destination, error) {
 	d := destination{address: strings.TrimPrefix(text, "ssh://")}
 	if at := strings.LastIndex(d.address, "@"); at >= 0 {
-		if d.user, d.address = d.address[:at], d.address[at+1:]; !userForm.MatchString(d.user) {
+		d.user, d.address = d.address[:at], d.address[at+1:]
+		if !userForm.MatchString(d.user) {
 			// USER:PASSWORD is a likely mistake.
 			return d, fmt.Errorf("the user before @%s is not the name of an account; write [USER@]ADDRESS[:PORT], without a password", d.address)
 		}

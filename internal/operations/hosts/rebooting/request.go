@@ -129,7 +129,8 @@ func (r Request) next(tree clustertree.Tree, fresh hostcare.Run, now time.Time) 
 		if err := r.check(tree); err != nil {
 			return run, "", fmt.Errorf("cannot reboot the hosts of Cluster %s: %w", name, err)
 		}
-		if run = fresh; r.Command != nil {
+		run = fresh
+		if r.Command != nil {
 			run.Secret = run.OwnSecret()
 		}
 		message = fmt.Sprintf("The controllers reboot %s of Cluster %s, one at a time.", phrase.Plural(len(Left(tree, run)), "host"), name)

@@ -150,7 +150,8 @@ func (r *run) useCluster(ctx context.Context) []Result {
 	started := sync.OnceValue(func() Result { return r.startPods(ctx) })
 	withPods := func(check func(context.Context) Result) func(context.Context) Result {
 		return func(ctx context.Context) Result {
-			if started(); len(r.pods) < 2 {
+			started()
+			if len(r.pods) < 2 {
 				return Result{Status: Skipped, Message: "it needs two running Pods"}
 			}
 			return check(ctx)

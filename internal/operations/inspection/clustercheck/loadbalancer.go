@@ -32,7 +32,8 @@ func (r *run) checkLoadBalancer(ctx context.Context) Result {
 		err = retry(ctx, func() error {
 			service, err := services.Get(ctx, "outside", metav1.GetOptions{})
 			if err != nil || len(service.Status.LoadBalancer.Ingress) == 0 {
-				if address = ""; r.addressesUsedUp(ctx) {
+				address = ""
+				if r.addressesUsedUp(ctx) {
 					return nil
 				}
 				return cmp.Or(err, errNoAddress)

@@ -125,7 +125,8 @@ func (r *run) commonNode(missed [][]string) string {
 			ends[r.pods[i].Spec.NodeName]++
 		}
 	}
-	if maps.DeleteFunc(ends, func(_ string, count int) bool { return count < paths }); len(ends) != 1 {
+	maps.DeleteFunc(ends, func(_ string, count int) bool { return count < paths })
+	if len(ends) != 1 {
 		return ""
 	}
 	return slices.Collect(maps.Keys(ends))[0]

@@ -79,7 +79,8 @@ func (p problems) result(success Result, advice string) Result {
 	}
 	nodes := slices.Sorted(maps.Keys(p))
 	result := failed(fmt.Errorf("on %s: %w", nodes[0], p[nodes[0]]), advice)
-	if result.Nodes = nodes; len(nodes) > 1 {
+	result.Nodes = nodes
+	if len(nodes) > 1 {
 		result.Message += "; it also fails on " + plan.JoinFirst(nodes[1:], 3, ", ")
 	}
 	return result

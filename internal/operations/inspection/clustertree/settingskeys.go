@@ -25,7 +25,8 @@ func KeysOfSettings(object metav1.Object) []string {
 	var labels map[string]string
 	switch object := object.(type) {
 	case *configv1.ClusterSettings:
-		if name = object.Spec.ClusterName; object.Spec.ClusterSelector != nil {
+		name = object.Spec.ClusterName
+		if object.Spec.ClusterSelector != nil {
 			labels = object.Spec.ClusterSelector.MatchLabels
 		}
 	case *unstructured.Unstructured:

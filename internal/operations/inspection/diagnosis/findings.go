@@ -79,7 +79,8 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 	root := chain.root()
 	if len(chain.Problems) > 0 {
 		add(a.levelOf(root), root)
-		if list[0].Root = true; list[0].Level == Stalled {
+		list[0].Root = true
+		if list[0].Level == Stalled {
 			list[0].PlannedUntil = OrdinaryUntil(tree, root)
 		}
 	}

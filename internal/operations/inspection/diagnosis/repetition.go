@@ -22,7 +22,8 @@ func StateOnce(messages []string, rootCause string) []string {
 	for i, message := range slices.Backward(messages) {
 		var lines []string
 		for line := range strings.SplitSeq(message, "\n") {
-			if line = withoutRepeatedEnd(line, later); line != "" {
+			line = withoutRepeatedEnd(line, later)
+			if line != "" {
 				lines = append(lines, line)
 			}
 		}

@@ -102,7 +102,8 @@ func (all groups) add(m member) {
 		return
 	case clustertree.ClusterResourceSetKind.GroupKind(), charts.ChartKind.GroupKind(), windows.PolicyKind.GroupKind():
 	default:
-		if key.Name = m.GetLabels()[clusterv1.ClusterNameLabel]; key.Name == "" {
+		key.Name = m.GetLabels()[clusterv1.ClusterNameLabel]
+		if key.Name == "" {
 			key.Name = clustertree.ClusterNameOf(m.content())
 		}
 	}
@@ -117,7 +118,8 @@ func (all groups) addTo(key client.ObjectKey, m member) {
 		all.byKey[key] = &group{}
 	}
 	g := all.byKey[key]
-	if g.members = append(g.members, m); m.kind == clustertree.ClusterKind.GroupKind() {
+	g.members = append(g.members, m)
+	if m.kind == clustertree.ClusterKind.GroupKind() {
 		g.cluster = m.Object
 	}
 	g.version += maphash.Comparable(seed, [3]string{m.kind.Kind, m.GetName(), m.GetResourceVersion()})

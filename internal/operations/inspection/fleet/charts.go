@@ -61,7 +61,8 @@ func DescribeChart(object metav1.Object, all []metav1.Condition) Chart {
 	if ready == nil || ready.ObservedGeneration != object.GetGeneration() {
 		return c
 	}
-	switch c.State, c.Message = ready.Reason, phrase.OneLine(ready.Message); {
+	c.State, c.Message = ready.Reason, phrase.OneLine(ready.Message)
+	switch {
 	case ready.Status == metav1.ConditionTrue:
 		c.Tone = Good
 	case ready.Reason == clusterv1.PausedReason:

@@ -122,7 +122,8 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 	if endpoint := tree.Cluster.Spec.ControlPlaneEndpoint; endpoint.IsValid() {
 		c.Endpoint = net.JoinHostPort(endpoint.Host, strconv.Itoa(int(endpoint.Port)))
 	}
-	if c.Version = tree.Cluster.Spec.Topology.Version; c.Version == "" && tree.ControlPlane != nil {
+	c.Version = tree.Cluster.Spec.Topology.Version
+	if c.Version == "" && tree.ControlPlane != nil {
 		c.Version = tree.ControlPlane.DesiredVersion()
 	}
 	if class := typed[clusterv1.ClusterClass](stored); class != nil {
@@ -149,7 +150,8 @@ func rowOf(from outline.Row, cluster Tone) Row {
 		row.Replicas = from.Ready + "/" + from.Desired
 	}
 	if condition := from.Condition; condition != nil {
-		switch row.State = condition.Reason; {
+		row.State = condition.Reason
+		switch {
 		case !diagnosis.IsAbnormal(*condition):
 			row.Tone = Good
 		case cluster == Bad || cluster == Warn:
@@ -168,7 +170,8 @@ func membersOf(tree clustertree.Tree) (members []Member) {
 	for _, machine := range tree.ControlPlaneMachines() {
 		member := Member{Machine: machine.Name, Tone: Neutral, CertificatesExpire: machine.Status.CertificatesExpiryDate.Time}
 		if health := conditions.Find(machine.Status.Conditions, controlplanev1.EtcdMemberHealthyCondition); health != nil {
-			switch member.Etcd, member.Message = health.Reason, health.Message; {
+			member.Etcd, member.Message = health.Reason, health.Message
+			switch {
 			case health.Status == metav1.ConditionTrue:
 				member.Tone = Good
 			case machine.DeletionTimestamp != nil:

@@ -94,7 +94,8 @@ func (x *index) counterparts(object *unstructured.Unstructured, kind schema.Grou
 }
 
 func remove(groups map[objectKey]objectSet, group, key objectKey) {
-	if delete(groups[group], key); len(groups[group]) == 0 {
+	delete(groups[group], key)
+	if len(groups[group]) == 0 {
 		delete(groups, group)
 	}
 }
@@ -145,7 +146,8 @@ func (x *index) ofCluster(cluster client.ObjectKey) (all []*unstructured.Unstruc
 			add(next)
 		}
 	}
-	if add(objectKey{clusterKind, cluster.Namespace, cluster.Name}); all == nil {
+	add(objectKey{clusterKind, cluster.Namespace, cluster.Name})
+	if all == nil {
 		return nil
 	}
 	for key := range x.byKind[resourceSetKind] {

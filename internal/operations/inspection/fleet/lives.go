@@ -76,7 +76,8 @@ func livesOf(tree clustertree.Tree, earlier []Life, now time.Time) (lives []Life
 	slices.SortStableFunc(lives, func(a, b Life) int { return a.Created.Compare(b.Created) })
 	for _, life := range earlier {
 		if _, gone := left[life.uid]; gone && len(lives) < len(tree.Machines)+maxGone {
-			if life.Gone, life.Tone, life.Update = cmp.Or(life.Gone, now), Neutral, ""; life.draining {
+			life.Gone, life.Tone, life.Update = cmp.Or(life.Gone, now), Neutral, ""
+			if life.draining {
 				life.Drained = cmp.Or(life.Drained, now)
 			}
 			lives = append(lives, life)

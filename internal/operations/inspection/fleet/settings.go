@@ -62,12 +62,14 @@ func describeSettings(object *configv1.ClusterSettings) Settings {
 	if applied == nil || applied.ObservedGeneration != object.Generation {
 		return s
 	}
-	switch s.State, s.Message = applied.Reason, applied.Message; {
+	s.State, s.Message = applied.Reason, applied.Message
+	switch {
 	case applied.Status == metav1.ConditionTrue:
 		s.Tone = Good
 		return s
 	case diagnosis.SettingsNeedAction(*applied):
-		if s.Tone, s.Next = Bad, explain(remedy.Advisor{}, clustertree.OfSettings(object)).Next; applied.Reason == configv1.NoClustersReason {
+		s.Tone, s.Next = Bad, explain(remedy.Advisor{}, clustertree.OfSettings(object)).Next
+		if applied.Reason == configv1.NoClustersReason {
 			s.Tone = Warn
 		}
 	}

@@ -31,7 +31,8 @@ func (f *Fleet) probe(ctx context.Context) {
 	for operations.Sleep(ctx, probeInterval); ctx.Err() == nil; operations.Sleep(ctx, probeInterval) {
 		asking, done := context.WithTimeout(ctx, probeTimeout)
 		err := f.Client.List(asking, &clusterv1.ClusterList{}, client.InNamespace(f.Namespaces[0]), client.Limit(1))
-		if done(); apierrors.IsForbidden(err) {
+		done()
+		if apierrors.IsForbidden(err) {
 			err = nil
 		}
 		f.update(func() { f.lost = err })
@@ -93,7 +94,8 @@ func (f *Fleet) Status() Status {
 		status.Gaps = append(status.Gaps, fmt.Sprintf("In %s, you may not list and watch: %s.", cmp.Or(namespace, "all namespaces"), strings.Join(kinds, ", ")))
 	}
 	slices.Sort(status.Gaps)
-	if status.Gaps = slices.Compact(status.Gaps); lost != nil {
+	status.Gaps = slices.Compact(status.Gaps)
+	if lost != nil {
 		status.Lost, status.Gaps = operations.InnermostText(lost), nil
 	}
 	return status

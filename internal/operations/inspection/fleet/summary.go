@@ -103,10 +103,12 @@ func summarize(tree clustertree.Tree, complete bool, lives []Life, now time.Time
 	if complete {
 		e = rootOf(remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(cluster)))
 	}
-	if s.Cause = e.RootCause; e.Ready && len(e.Warnings) > 0 {
+	s.Cause = e.RootCause
+	if e.Ready && len(e.Warnings) > 0 {
 		s.Cause = e.Warnings[0].Object + ": " + e.Warnings[0].Condition.Message
 	}
-	if s.State, s.Tone = s.state(cluster, e, lives, now); s.Tone != Bad && len(e.Warnings) > 0 {
+	s.State, s.Tone = s.state(cluster, e, lives, now)
+	if s.Tone != Bad && len(e.Warnings) > 0 {
 		s.Tone = Warn // a change must not hide them
 	}
 	return s

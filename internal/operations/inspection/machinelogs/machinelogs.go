@@ -142,7 +142,8 @@ func ask(ctx context.Context, c client.Client, namespace string, request *nodelo
 		if answer.Problem != "" {
 			return errors.New(answer.Problem)
 		}
-		if request.Advance(answer); !answer.More {
+		request.Advance(answer)
+		if !answer.More {
 			return nil
 		}
 	}

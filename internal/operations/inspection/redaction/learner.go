@@ -45,13 +45,15 @@ func (l *Learner) Learn(value string) {
 	if len(value) < minLength || l.learned.Has(value) {
 		return
 	}
-	if l.learned.Insert(value); len(value) <= maxLength {
+	l.learned.Insert(value)
+	if len(value) <= maxLength {
 		l.add(base64.RawStdEncoding.EncodeToString([]byte(value[:len(value)/3*3])))
 	}
 	for _, text := range []string{value, decode(value)} {
 		text = strings.TrimSpace(text)
 		for line := range strings.Lines(text) {
-			if line = strings.TrimSpace(line); line == text || isUnusual(line) {
+			line = strings.TrimSpace(line)
+			if line == text || isUnusual(line) {
 				l.addLine(line)
 			}
 		}

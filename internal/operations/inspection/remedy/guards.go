@@ -89,7 +89,8 @@ var (
 )
 
 func (a Advisor) guardRollout(step Suggestion) (steps []Suggestion, refusal string) {
-	if steps = []Suggestion{step}; !step.Command || !startsRollout.MatchString(step.Text) {
+	steps = []Suggestion{step}
+	if !step.Command || !startsRollout.MatchString(step.Text) {
 		return steps, ""
 	}
 	if group := restartsGroup.FindStringSubmatch(step.Text); group != nil {

@@ -115,7 +115,8 @@ func (a Advisor) workerObstacle(machine *clusterv1.Machine) string {
 	known := true
 	part := func(ref clusterv1.ContractVersionedObjectReference) (made route.Part) {
 		template, _ := a.ReadTemplate(contract.RefFrom(ref).GroupKind(), ref.Name)
-		if known = known && template != nil; known {
+		known = known && template != nil
+		if known {
 			_, made = route.Parts(nil, &contract.Object{Unstructured: template}, "")
 		}
 		return made

@@ -83,7 +83,8 @@ func (c *collector) machinesByUrgency() []*clusterv1.Machine {
 }
 
 func (c *collector) addLog(name, text string, cut bool) {
-	if text = c.redactor.Text(text); cut {
+	text = c.redactor.Text(text)
+	if cut {
 		text = "(earlier lines are omitted because of their size)\n" + text
 	}
 	c.add(name, text)

@@ -124,7 +124,8 @@ func learnData(learner *redaction.Learner, object *unstructured.Unstructured) {
 			if decoded, err := base64.StdEncoding.DecodeString(text); err == nil && object.GetKind() == "Secret" {
 				text = string(decoded)
 			}
-			if values[key] = plan.Redacted; !generated {
+			values[key] = plan.Redacted
+			if !generated {
 				learner.Learn(text)
 			}
 		}

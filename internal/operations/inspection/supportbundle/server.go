@@ -101,7 +101,8 @@ func (s *Server) list(ctx context.Context, kind schema.GroupVersionKind, namespa
 			object.SetManagedFields(nil)
 			visit(&object)
 		}
-		if next = page.GetContinue(); next == "" {
+		next = page.GetContinue()
+		if next == "" {
 			return nil
 		}
 	}

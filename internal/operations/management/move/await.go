@@ -38,7 +38,8 @@ func (m *mover) await(
 		if err := m.Sleep(ctx, poll); err != nil {
 			return err
 		}
-		if polled = fromFirstUnchanged(ctx, side, polled); len(polled) > 0 && waited < min(readAt+rereadAfter, deadline) {
+		polled = fromFirstUnchanged(ctx, side, polled)
+		if len(polled) > 0 && waited < min(readAt+rereadAfter, deadline) {
 			continue
 		}
 		if err := read(ctx); err != nil {
@@ -48,7 +49,8 @@ func (m *mover) await(
 		if len(late) == 0 {
 			break
 		}
-		if polled, readAt = obstaclesOf(late, obstacles), waited; len(polled) < fewest {
+		polled, readAt = obstaclesOf(late, obstacles), waited
+		if len(polled) < fewest {
 			fewest, deadline = len(polled), waited+m.Patience
 		}
 		if waited >= deadline {

@@ -114,7 +114,8 @@ func (m *mover) eachShared(jobs []*job, step func(*object) error) error {
 			if err != nil && !isRefusal(err) {
 				return err
 			}
-			if j.problem = err; err != nil {
+			j.problem = err
+			if err != nil {
 				break
 			}
 		}

@@ -206,7 +206,8 @@ func (m *mover) restoreFields(ctx context.Context, o, copied *object, managers [
 	if status, _ := o.Object["status"].(map[string]any); isReported(status) && m.source.kindOf(o).Status && !hasDerivedStatus(o) {
 		patch := mergePatch{"status": withGeneration(status, o.GetGeneration(), copied.GetGeneration())}
 		if condition := pausedCondition(&object{Object: patch}); condition != nil && pause != "" {
-			if condition["status"] = string(pause); pause == metav1.ConditionFalse {
+			condition["status"] = string(pause)
+			if pause == metav1.ConditionFalse {
 				condition["reason"], condition["message"] = clusterv1.NotPausedReason, ""
 			}
 		}

@@ -44,7 +44,8 @@ func (m *mover) export(ctx context.Context, write func([]*object) error) error {
 	}
 	fresh := where(healthy(jobs), func(j *job) bool { return !markOf(j.root).isPastCommit() })
 	err := m.check(ctx, fresh)
-	if m.keepSpareHosts(); err != nil || m.DryRun {
+	m.keepSpareHosts()
+	if err != nil || m.DryRun {
 		return err
 	}
 	if m.Saved != nil {
@@ -159,7 +160,8 @@ func (m *mover) importAll(ctx context.Context, objects []*object) error {
 	if err := m.check(ctx, healthy(fresh)); err != nil {
 		return err
 	}
-	if m.keepSpareHosts(); !m.DryRun {
+	m.keepSpareHosts()
+	if !m.DryRun {
 		if err := m.arrive(ctx, healthy(fresh)); err != nil {
 			return err
 		}

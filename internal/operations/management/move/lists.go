@@ -129,7 +129,8 @@ func (r reader) catchUp(ctx context.Context, s scope, kept *listing, paused []*o
 		return ""
 	}
 	defer events.Stop()
-	if revision = touch(ctx, r.client, nameOf(paused[0])); revision == "" {
+	revision = touch(ctx, r.client, nameOf(paused[0]))
+	if revision == "" {
 		return ""
 	}
 	for event := range events.ResultChan() {
@@ -137,7 +138,8 @@ func (r reader) catchUp(ctx context.Context, s scope, kept *listing, paused []*o
 		if !ok || event.Type == watch.Error {
 			break
 		}
-		if kept.objects[keyOf(o)] = o; event.Type == watch.Deleted {
+		kept.objects[keyOf(o)] = o
+		if event.Type == watch.Deleted {
 			delete(kept.objects, keyOf(o))
 		}
 		if o.GetResourceVersion() == revision {

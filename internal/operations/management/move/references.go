@@ -56,7 +56,8 @@ func referencesOf(o *object) []reference {
 
 // kindOfField returns the kind that the name of a field implies, as in keySecret, dataSecretName or configMapRef.
 func kindOfField(name string) string {
-	switch name = strings.ToLower(name); {
+	name = strings.ToLower(name)
+	switch {
 	case name == "classref":
 		return classKind.Kind
 	case strings.Contains(name, "secret"):

@@ -32,7 +32,8 @@ func (m *mover) rollback(ctx context.Context) error {
 	if err := m.survey(ctx); err != nil {
 		return err
 	}
-	if m.left = nil; m.Target != nil {
+	m.left = nil
+	if m.Target != nil {
 		if err := m.loadTarget(ctx); err != nil {
 			return err
 		}

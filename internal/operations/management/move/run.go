@@ -169,7 +169,8 @@ func (m *mover) moveBatch(ctx context.Context, jobs []*job) error {
 		if err := m.commit(ctx, where(pending, func(j *job) bool { return !slices.Contains(changed, j) })); err != nil {
 			return err
 		}
-		if pending = changed; round == maxCopies {
+		pending = changed
+		if round == maxCopies {
 			refuseChanging(changed)
 			break
 		}

@@ -138,7 +138,8 @@ func (g *graph) assignData() {
 			delete(g.unitOf, o)
 			u.members, u.shared = slices.DeleteFunc(u.members, func(member *object) bool { return member == o }), append(u.shared, o)
 		case u == nil && isTemplate(o) && len(users) > 0:
-			if u = g.unitOf[users[0]]; u != nil && !usedOutside(u) && o.GetNamespace() == u.root.GetNamespace() {
+			u = g.unitOf[users[0]]
+			if u != nil && !usedOutside(u) && o.GetNamespace() == u.root.GetNamespace() {
 				g.unitOf[o], u.members = u, append(u.members, o)
 			}
 		}

@@ -55,7 +55,8 @@ func Check(ctx context.Context, target client.Client, clusters []move.Destinatio
 				problems[key] = errors.New("the target's controllers are too old for its safe defaults; update Slipway there, or " + hardening.LeaveAdvice)
 			}
 		}
-		if clusters = clusters[len(questions):]; len(clusters) == 0 {
+		clusters = clusters[len(questions):]
+		if len(clusters) == 0 {
 			return problems, nil
 		}
 	}
@@ -89,7 +90,8 @@ func ask(ctx context.Context, target client.Client, questions []probe.Question) 
 			return "", fmt.Errorf("ConfigMap %s was deleted, probably by another move to this target; run the command again", probe.Name)
 		}
 		data, _, _ = unstructured.NestedStringMap(current.Object, "data")
-		if _, answered = data[probe.AnsweredKey]; answered && hasAllAnswers(data, len(questions)) {
+		_, answered = data[probe.AnsweredKey]
+		if answered && hasAllAnswers(data, len(questions)) {
 			return "", nil
 		}
 		return "answers are missing", nil

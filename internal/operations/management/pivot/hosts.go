@@ -159,7 +159,8 @@ func supply(ctx context.Context, c client.Reader, own selfmanaged.Cluster, of []
 		var group sync.WaitGroup
 		for i, host := range holders {
 			group.Go(func() {
-				if sent[i], failures[i] = supplyHost(ctx, connection, host, supplies, progress); failures[i] != nil {
+				sent[i], failures[i] = supplyHost(ctx, connection, host, supplies, progress)
+				if failures[i] != nil {
 					failures[i] = fmt.Errorf("Host %s: %w", host.Name, failures[i])
 				}
 			})

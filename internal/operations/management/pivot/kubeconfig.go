@@ -41,7 +41,8 @@ func TargetConfig(ctx context.Context, source client.Reader, key client.ObjectKe
 	}
 	text, fromSecret := secret.Data[credentials.KubeconfigKey], err == nil
 	if !fromSecret {
-		if text = saved; len(saved) == 0 {
+		text = saved
+		if len(saved) == 0 {
 			return nil, nil, ErrNoKubeconfig
 		}
 	}

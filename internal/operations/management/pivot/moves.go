@@ -85,7 +85,8 @@ func (o Options) checkMoves(ctx context.Context, p provider) error {
 			o.Note(fmt.Sprintf("Cluster %s will stay: %v", key, problem))
 			continue
 		}
-		if problem = cmp.Or(problem, checkPodsServe(cluster.Needs, cluster.Repositories)); problem != nil {
+		problem = cmp.Or(problem, checkPodsServe(cluster.Needs, cluster.Repositories))
+		if problem != nil {
 			return fmt.Errorf("Cluster %s cannot move: %w", key, problem)
 		}
 		// The target gets the kind ExtensionConfig only from the pivot, which therefore has to begin.

@@ -19,7 +19,8 @@ func (p *Plan) useEngine(ctx context.Context, use func(*containers.Client) error
 		return err
 	}
 	recordedID := containers.RecordedManagementID(record)
-	if p.ID = cmp.Or(p.ID, recordedID); p.ID == "" {
+	p.ID = cmp.Or(p.ID, recordedID)
+	if p.ID == "" {
 		return nil
 	}
 	options := containers.Options{ManagementID: p.ID, RecordPath: record}

@@ -67,7 +67,8 @@ func (d Difference) String() string {
 	if len(d.changedReleases) > 0 {
 		parts = append(parts, d.releasesText())
 	}
-	if parts = append(parts, d.hostCare...); len(parts) == 0 {
+	parts = append(parts, d.hostCare...)
+	if len(parts) == 0 {
 		parts = []string{"no changed machine was found"}
 	}
 	return fmt.Sprintf("%s: %s; to continue with the state of the backup: %s", d.cluster, strings.Join(parts, ", "),

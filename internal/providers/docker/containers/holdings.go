@@ -127,7 +127,8 @@ func (c *Client) RemoveHoldings(ctx context.Context) error {
 		if round == removalRounds {
 			return errors.Join(failure, fmt.Errorf("the container engine still has %s", strings.Join(h.names(), ", ")))
 		}
-		if failure = c.removeListed(ctx, h); errors.As(failure, new(*TimeoutError)) {
+		failure = c.removeListed(ctx, h)
+		if errors.As(failure, new(*TimeoutError)) {
 			return failure
 		}
 	}

@@ -99,7 +99,8 @@ func nodeProxyVariables(variables httpproxy.Config, gateway netip.Addr, direct [
 	}
 	var noProxy []string
 	for _, entry := range append(strings.Split(variables.NoProxy, ","), direct...) {
-		if entry = strings.TrimSpace(entry); entry != "" && !slices.Contains(noProxy, entry) {
+		entry = strings.TrimSpace(entry)
+		if entry != "" && !slices.Contains(noProxy, entry) {
 			noProxy = append(noProxy, entry)
 		}
 	}

@@ -85,7 +85,8 @@ func (c *Client) stage(ctx context.Context, spec StageSpec) error {
 	if err != nil {
 		return err
 	}
-	if found = strings.TrimPrefix(strings.TrimSpace(found), "Kubernetes "); spec.Programs && withoutBuild(found) != withoutBuild(spec.Version) {
+	found = strings.TrimPrefix(strings.TrimSpace(found), "Kubernetes ")
+	if spec.Programs && withoutBuild(found) != withoutBuild(spec.Version) {
 		return fmt.Errorf("it has Kubernetes %.40q; set customImage to an image of %s", found, spec.Version)
 	}
 	argv := []string{"/bin/sh", "-c", stageScript, "sh", "/node" + spec.Folder, strconv.FormatBool(spec.Programs)}

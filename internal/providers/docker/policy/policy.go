@@ -73,7 +73,8 @@ func Parse(data map[string]string) (Policy, error) {
 func lines(text string) []string {
 	var found []string
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") && !slices.Contains(found, line) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") && !slices.Contains(found, line) {
 			found = append(found, line)
 		}
 	}

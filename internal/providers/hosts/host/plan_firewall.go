@@ -58,7 +58,8 @@ func rules(s Snapshot) protocol.Firewall {
 	}
 	// After a move or a restore, Hosts may be missing, whose nodes would be cut off. So a running node first closes when the Nodes are known.
 	open := wanted
-	if open.Close = false; s.Nodes == nil && facts.Joined && (facts.Admitted == nil || facts.RulesDigest == open.Digest()) {
+	open.Close = false
+	if s.Nodes == nil && facts.Joined && (facts.Admitted == nil || facts.RulesDigest == open.Digest()) {
 		return open
 	}
 	return wanted

@@ -92,7 +92,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := reader.Get(ctx, owners[0], cluster); err != nil {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; provisioned(object) {
+	s.Cluster = cluster
+	if provisioned(object) {
 		all := &hostsv1.HostList{}
 		err := cmp.Or(observeAbandoned(ctx, reader, &s), reader.List(ctx, all, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy))
 		s.ThroughSSH = hosts.ThroughSSH(all.Items, cluster.Name)

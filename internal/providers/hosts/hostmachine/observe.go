@@ -208,7 +208,8 @@ func observeFirst(ctx context.Context, reader engine.Reader, s *Snapshot) error 
 func (o *observer) observeHost(ctx context.Context, s *Snapshot) {
 	if s.HostMachine.Spec.ProviderID == "" {
 		facts, err := o.remote.Inspect(ctx, s.Host)
-		if s.Problem = operations.ProblemOf(err); err == nil {
+		s.Problem = operations.ProblemOf(err)
+		if err == nil {
 			s.Facts = &facts
 		}
 		return
@@ -228,10 +229,12 @@ func (o *observer) observeHost(ctx context.Context, s *Snapshot) {
 		return
 	}
 	progress, err := o.remote.Progress(ctx, s.Host)
-	if s.Problem = operations.ProblemOf(err); err != nil {
+	s.Problem = operations.ProblemOf(err)
+	if err != nil {
 		return
 	}
-	if s.Progress = &progress; progress.Bootstrap.Phase == cloudconfig.Running {
+	s.Progress = &progress
+	if progress.Bootstrap.Phase == cloudconfig.Running {
 		host := s.Host
 		o.waiter.Start(client.ObjectKeyFromObject(s.HostMachine), "bootstrap", func(ctx context.Context) error { return o.remote.WaitForBootstrap(ctx, host) })
 	}

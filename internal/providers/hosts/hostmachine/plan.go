@@ -27,7 +27,8 @@ func Plan(s Snapshot) plan.Plan[hostsv1.HostMachineStatus] {
 		decided = plan.Act("Marking", "", answer)
 	}
 	result := plan.New(decided, shown)
-	if result.Warning = missingImagesWarning(s); result.Warning.Reason != "" || s.Repair != nil || s.Recovery != nil || s.LacksBundle {
+	result.Warning = missingImagesWarning(s)
+	if result.Warning.Reason != "" || s.Repair != nil || s.Recovery != nil || s.LacksBundle {
 		result.Recheck = plan.Earliest(result.Recheck, s.Now.Add(recheckInterval))
 	}
 	return result

@@ -64,7 +64,8 @@ func changesOf(steps []cloudconfig.Step, withFiles bool) changes {
 		switch step := step.(type) {
 		case cloudconfig.WriteFile:
 			all.Paths = append(all.Paths, step.Path)
-			if replaced[step.Path] = replaced[step.Path] || !step.Append; replaced[step.Path] {
+			replaced[step.Path] = replaced[step.Path] || !step.Append
+			if replaced[step.Path] {
 				delete(all.Appended, step.Path)
 			} else {
 				all.Appended[step.Path] = append(all.Appended[step.Path], step.Content...)

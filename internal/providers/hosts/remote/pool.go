@@ -173,7 +173,8 @@ func (p *Pool) maintain(target Target, c *connection) {
 		defer done()
 		c.client, err = p.timing.login(p.ctx, p.pauses.around(target, p.timing.pause, dial), target.Server)
 	}
-	if c.err = err; err != nil {
+	c.err = err
+	if err != nil {
 		p.forget(target, c, false)
 		close(c.ready)
 		return

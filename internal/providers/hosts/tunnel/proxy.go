@@ -133,7 +133,8 @@ func (t *Tunnels) race(ctx context.Context, cluster client.ObjectKey, w way, thr
 		}
 		select {
 		case result := <-results:
-			if running--; result.err == nil {
+			running--
+			if result.err == nil {
 				return result
 			} else if result.host == failure.host {
 				failure = result

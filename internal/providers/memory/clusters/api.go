@@ -208,7 +208,8 @@ func (c *cluster) serveCollection(w http.ResponseWriter, r *http.Request, req re
 			respondError(w, err)
 			return
 		}
-		if req.key.Name = object.GetName(); req.key.Name == "" && object.GetGenerateName() != "" {
+		req.key.Name = object.GetName()
+		if req.key.Name == "" && object.GetGenerateName() != "" {
 			req.key.Name = object.GetGenerateName() + rand.String(5)
 		}
 		if err := setRequestName(object, req); err != nil {

@@ -70,7 +70,8 @@ func observe(server *clusters.Server) func(context.Context, engine.Reader, engin
 		case !apierrors.IsNotFound(err):
 			return snapshot, fmt.Errorf("read Cluster: %w", err)
 		}
-		if snapshot.Endpoint = server.Endpoint(owners[0]); !snapshot.Endpoint.Open {
+		snapshot.Endpoint = server.Endpoint(owners[0])
+		if !snapshot.Endpoint.Open {
 			snapshot.Proposed = server.ProposeAddress(lifecycle.FirstUID(object))
 		}
 		paused, _ := lifecycle.Paused(snapshot.Cluster, object)

@@ -116,7 +116,8 @@ func dueComponents(s Snapshot) (due []clusters.Component, next time.Time, proble
 		if err != nil {
 			return nil, time.Time{}, err.Error()
 		}
-		if start = start.Add(duration); start.After(s.Now) {
+		start = start.Add(duration)
+		if start.After(s.Now) {
 			return due, start, ""
 		}
 		due = append(due, component)
