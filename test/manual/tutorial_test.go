@@ -12,8 +12,9 @@ import (
 	"github.com/slipway-project/slipway/test/programs"
 )
 
-// TestTutorialInMemory stops before the containers. TestTutorial of test/e2e follows the whole page.
-func TestTutorialInMemory(t *testing.T) {
+// readerWithoutContainers has a data directory of its own, and stops its management cluster at the end.
+func readerWithoutContainers(t *testing.T) Reader {
+	t.Helper()
 	binaries, folder := programs.BinariesWithoutFsync(t), t.TempDir()
 	program, err := programs.Slipway(t.TempDir())
 	must(t, err)
@@ -29,11 +30,38 @@ func TestTutorialInMemory(t *testing.T) {
 			t.Errorf("slipway down: %v\n%s", err, output)
 		}
 	})
+	return reader
+}
+
+// TestTutorialInMemory stops before the containers. TestTutorial of test/e2e follows the whole page.
+func TestTutorialInMemory(t *testing.T) {
+	reader := readerWithoutContainers(t)
 	page, _, found := strings.Cut(pages(t)["docs/start/tutorial.md"], " Create a cluster that runs Pods\n")
 	if !found {
 		t.Fatal("the section with containers has another title")
 	}
 	reader.Follow(t, page)
+}
+
+// TestReadmeShowsRealAnswer applies the README's file without Hosts, and compares the answer of slipway why.
+func TestReadmeShowsRealAnswer(t *testing.T) {
+	reader := readerWithoutContainers(t)
+	_, section, _ := strings.Cut(pages(t)["README.md"], "## A cluster on three servers\n")
+	file, answer, found := strings.Cut(section, "```console\n")
+	if !found {
+		t.Fatal("the README has no section with a file and an answer")
+	}
+	reader.Follow(t, file+"```console\n$ slipway up --detach --disable=builds\n$ slipway apply -f prod.yaml --yes\n"+answer)
+}
+
+// TestProduction of test/e2e runs the example, and so the README's file.
+func TestReadmeHasProductionExample(t *testing.T) {
+	example, err := os.ReadFile("../../examples/production.yaml")
+	must(t, err)
+	_, objects, _ := strings.Cut(string(example), "\n")
+	if !strings.Contains(pages(t)["README.md"], "```yaml\n# prod.yaml\n"+objects+"```") {
+		t.Error("the file in the README differs from examples/production.yaml")
+	}
 }
 
 func TestHasShape(t *testing.T) {
