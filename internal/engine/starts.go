@@ -57,8 +57,11 @@ func (r *reconciler) changedCluster(ctx context.Context, key Key, decided *decis
 			needsEvent(decided.object, action)
 	})
 	cluster := &clusterv1.Cluster{}
-	if !changes || !r.watchedKinds[clusterGroupKind] || r.engine.cache.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil ||
-		!ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
+	if !changes || !r.watchedKinds[clusterGroupKind] {
+		return nil
+	}
+	err := r.engine.cache.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy)
+	if err != nil || !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
 		return nil
 	}
 	return cluster

@@ -72,7 +72,8 @@ func replaceMachines(s Snapshot) plan.Decision {
 	for _, machine := range markedMachines(s) {
 		set, deployment := authorities.Owners(machine, s.Sets, s.Deployments)
 		if deployment != nil && !machines.Deleting(machine) && !machines.HasOutdatedAuthorities(set) && !planned[set.UID] {
-			actions, planned[set.UID] = append(actions, mark(setKind, set)), true
+			actions = append(actions, mark(setKind, set))
+			planned[set.UID] = true
 		}
 		if task := cmp.Or(poolTasks[machine.UID], authorities.ManualTask(machine, s.Sets, s.Deployments)); task != "" {
 			manual[task] = append(manual[task], machine.Name)

@@ -32,8 +32,13 @@ func observeUploaded(ctx context.Context, workloads engine.Workloads, s Snapshot
 	defer cancel()
 	config, uploaded := &corev1.ConfigMap{}, &Uploaded{}
 	workload, err := workloads.Reader(ctx, client.ObjectKeyFromObject(s.Cluster))
-	if err != nil || workload.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: "kubeadm-config"}, config) != nil ||
-		yaml.Unmarshal([]byte(config.Data["ClusterConfiguration"]), uploaded) != nil {
+	if err != nil {
+		return nil
+	}
+	if err := workload.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: "kubeadm-config"}, config); err != nil {
+		return nil
+	}
+	if err := yaml.Unmarshal([]byte(config.Data["ClusterConfiguration"]), uploaded); err != nil {
 		return nil
 	}
 	return uploaded

@@ -37,7 +37,9 @@ type reference struct {
 type templateUsers map[reference][]types.UID
 
 func (u templateUsers) add(role string, ref contract.Ref, user types.UID) {
-	if (role == roleMachineTemplate || role == roleBootstrapTemplate) && ref.Name != "" && strings.HasSuffix(ref.Kind, "Template") {
+	forMachines := role == roleMachineTemplate || role == roleBootstrapTemplate
+	namesTemplate := ref.Name != "" && strings.HasSuffix(ref.Kind, "Template")
+	if forMachines && namesTemplate {
 		u[reference{role, ref}] = append(u[reference{role, ref}], user)
 	}
 }

@@ -63,9 +63,8 @@ func newEndpointState(s state) endpointState {
 // replaces it.
 func applyEndpoint(s state) plan.Action {
 	given, provided := s.Cluster.Spec.ControlPlaneEndpoint, s.endpoint.provided
-	if given.IsValid() || !provided.IsValid() || !sameEndpoint(provided, clusterv1.APIEndpoint{
-		Host: cmp.Or(given.Host, provided.Host), Port: cmp.Or(given.Port, provided.Port),
-	}) {
+	completed := clusterv1.APIEndpoint{Host: cmp.Or(given.Host, provided.Host), Port: cmp.Or(given.Port, provided.Port)}
+	if given.IsValid() || !provided.IsValid() || !sameEndpoint(provided, completed) {
 		return nil
 	}
 	intent := plan.IntentFor(kind, s.Cluster)

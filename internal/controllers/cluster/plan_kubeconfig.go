@@ -17,7 +17,8 @@ import (
 func needsKubeconfig(s state) bool {
 	paused, _ := lifecycle.Paused(s.Cluster, s.Cluster)
 	spec := s.Cluster.Spec
-	if paused || s.deleting || spec.ControlPlaneRef.IsDefined() || spec.Topology.IsDefined() || !spec.ControlPlaneEndpoint.IsValid() {
+	getsControlPlaneObject := spec.ControlPlaneRef.IsDefined() || spec.Topology.IsDefined()
+	if paused || s.deleting || getsControlPlaneObject || !spec.ControlPlaneEndpoint.IsValid() {
 		return false
 	}
 	_, ready := prepare(s)

@@ -81,7 +81,8 @@ func isBehind(addon addons.Addon, controlPlane *contract.Object) bool {
 		return false
 	}
 	annotations, tag, desired := controlPlane.GetAnnotations(), addons.TagOf(addon.Image), versions.Full(controlPlane.DesiredVersion())
-	if _, skipped := annotations[controlplanev1.SkipKubeProxyAnnotation]; addon.Name == addons.KubeProxy {
+	if addon.Name == addons.KubeProxy {
+		_, skipped := annotations[controlplanev1.SkipKubeProxyAnnotation]
 		return !skipped && tag != addons.ProxyTag(desired)
 	}
 	if _, skipped := annotations[controlplanev1.SkipCoreDNSAnnotation]; skipped || addon.Name != addons.CoreDNS {

@@ -24,11 +24,16 @@ func remaining(s Snapshot, shown clusterv1.ClusterStatus) string {
 	if conditions.HasStatus(shown.Conditions, addons.ReadyCondition, metav1.ConditionFalse) {
 		return addons.ReadyCondition + " is False"
 	}
-	if s.AwaitsClass || topologyIsBehind(s.Cluster) || hasNewSpec(s.Infrastructure.usableObject()) || controlPlaneIsBehind(s.ControlPlane.usableObject()) ||
-		slices.ContainsFunc(s.Deployments, groupIsBehind) || slices.ContainsFunc(s.Pools, groupIsBehind) {
+	if anyPartIsBehind(s) {
 		return "a part of the cluster has not reached its spec"
 	}
 	return ""
+}
+
+func anyPartIsBehind(s Snapshot) bool {
+	return s.AwaitsClass || topologyIsBehind(s.Cluster) ||
+		hasNewSpec(s.Infrastructure.usableObject()) || controlPlaneIsBehind(s.ControlPlane.usableObject()) ||
+		slices.ContainsFunc(s.Deployments, groupIsBehind) || slices.ContainsFunc(s.Pools, groupIsBehind)
 }
 
 // topologyIsBehind relies on the order of reads: the topology controller reports a generation after the cache shows its writes, and

@@ -132,7 +132,8 @@ func planAddon(s Snapshot, name string) step {
 		return step{}
 	case !selected && found.HasVolumes && found.runs():
 		next := waitIn(addons.Retained, "it serves existing volumes, and is not the default for new ones", time.Minute)
-		next.actions, next.healing = a.install(parsed()[name]).actions, a.heal()
+		next.actions = a.install(parsed()[name]).actions
+		next.healing = a.heal()
 		return next
 	case found.RivalPort != 0:
 		return step{actions: []plan.Action{a.handOver()}}

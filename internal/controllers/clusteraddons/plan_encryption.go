@@ -62,7 +62,9 @@ func planNetwork(s Snapshot) (policies, encrypts step) {
 		policies.entry.State = addons.Installed
 	}
 	actions := a.withoutRevisionUnless(found.Agents.Mode == next.mode).install(a.encrypting(s, next.mode, enforces)).actions
-	if last.State != "" && found.Agents.Mode == next.mode && last.State != policies.entry.State || enforces && !found.Agents.Exist {
+	onlyPoliciesChange := last.State != "" && found.Agents.Mode == next.mode && last.State != policies.entry.State
+	policiesLackAgents := enforces && !found.Agents.Exist
+	if onlyPoliciesChange || policiesLackAgents {
 		policies.actions = actions
 	} else {
 		next.actions = actions

@@ -104,7 +104,10 @@ func changeMessage(s Snapshot, p progress) string {
 	for _, cluster := range p.Holding[:min(most, len(p.Holding))] {
 		if cluster.Moving {
 			text += "; waiting for the move of " + cluster.key()
-		} else if text += "; Cluster " + cluster.key() + " is not complete"; problemOf(cluster) != "" {
+			continue
+		}
+		text += "; Cluster " + cluster.key() + " is not complete"
+		if problemOf(cluster) != "" {
 			text += ": " + problemOf(cluster)
 		}
 	}

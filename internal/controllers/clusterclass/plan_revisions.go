@@ -78,7 +78,8 @@ func newProgress(s Snapshot) (p progress) {
 		}
 	}
 	rollout.Limits.Most = maxAssignments
-	p.Step, p.err = rollout.Step(), rollout.Limits.Err
+	p.Step = rollout.Step()
+	p.err = rollout.Limits.Err
 	p.Next = append(fresh, p.Next...)
 	if p.Left == 0 {
 		p.Holding = slices.DeleteFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused })

@@ -103,7 +103,11 @@ func observeCluster(ctx context.Context, reader engine.Reader, key engine.Key) (
 	s.All, err = gates.Settings(ctx, reader, key.Namespace)
 	controlPlane := controlPlaneOf(ctx, reader, cluster)
 	hasRecord := settings.HasRecord(cluster) || controlPlane != nil && settings.HasRecord(controlPlane)
-	if err != nil || len(s.All) == 0 && builtin.ClassOf(cluster) == "" && !isRefused(cluster) && !hasRecord {
+	if err != nil {
+		return s, err
+	}
+	needsSettings := len(s.All) > 0 || builtin.ClassOf(cluster) != "" || isRefused(cluster) || hasRecord
+	if !needsSettings {
 		return s, err
 	}
 	s.Now, s.Cluster, s.LastFailure = reader.Now(), cluster.DeepCopy(), reader.LastFailure()

@@ -49,7 +49,10 @@ func resolve(ctx context.Context, reader engine.Reader, all []configv1.ClusterSe
 	}
 	network := hosts.Network{Clusters: withEarlierWishes(all, clusters.Items, cluster), Endpoints: endpoints.Items, Hosts: free.Items, HideNames: true}
 	site, found := network.SiteOf(cluster)
-	if kind := cluster.Spec.InfrastructureRef.Kind; kind == "" && cluster.Spec.Topology.IsDefined() || kind == hostClusterKind.Kind && !found && len(lists) > 1 {
+	infrastructureKind := cluster.Spec.InfrastructureRef.Kind
+	awaitsInfrastructure := infrastructureKind == "" && cluster.Spec.Topology.IsDefined()
+	awaitsSite := infrastructureKind == hostClusterKind.Kind && !found && len(lists) > 1
+	if awaitsInfrastructure || awaitsSite {
 		return Resolved{wanted, errSiteUnknown}, nil
 	}
 	if _, err := network.CheckAddresses(cluster, site, cluster.Spec.ControlPlaneEndpoint.Host, addresses.Text); err != nil {

@@ -49,7 +49,8 @@ func observeEffects(ctx context.Context, reader engine.Reader, object *configv1.
 		err = client.IgnoreNotFound(reader.APIReader().Get(ctx, engine.Key{Namespace: object.Namespace, Name: name}, &e.secret, &client.GetOptions{}))
 		e.secret.Name = name
 	}
-	if list := (&hostsv1.HostList{}); err == nil && !forecast && engine.IsWatched(reader, hostKind) {
+	if err == nil && !forecast && engine.IsWatched(reader, hostKind) {
+		list := &hostsv1.HostList{}
 		err = reader.List(ctx, list, client.InNamespace(object.Namespace), client.UnsafeDisableDeepCopy)
 		for _, host := range list.Items {
 			if claim := host.Spec.Claim; claim != nil {
@@ -93,8 +94,12 @@ func unhealthy(cluster *clusterv1.Cluster, forecast bool) string {
 		return "it is not available"
 	}
 	ready, report := conditions.Find(cluster.Status.Conditions, addons.ReadyCondition), addons.ReportOf(cluster)
-	if !forecast && ready != nil && (ready.Status == metav1.ConditionFalse || len(report.In(addons.Queued, addons.Changing, addons.Lacking)) > 0 ||
-		ready.Reason == clusterv1.ReadyReason && ready.Message != report.Summary()) {
+	if forecast || ready == nil {
+		return ""
+	}
+	unfinished := len(report.In(addons.Queued, addons.Changing, addons.Lacking)) > 0
+	conditionIsStale := ready.Reason == clusterv1.ReadyReason && ready.Message != report.Summary()
+	if ready.Status == metav1.ConditionFalse || unfinished || conditionIsStale {
 		return "its add-ons are not ready"
 	}
 	return ""

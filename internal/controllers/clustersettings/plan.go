@@ -71,11 +71,14 @@ func newProgress(s Snapshot) (p progress) {
 			next.Stage = waves.Changing // it enters the record, and so must stay healthy
 		}
 		if starts := removalStarts(s, m, p.removing.LastTransitionTime.Time); !starts.IsZero() {
-			next.Delayed, next.Begun, p.removalStarts = true, false, plan.Earliest(p.removalStarts, starts)
+			next.Delayed = true
+			next.Begun = false
+			p.removalStarts = plan.Earliest(p.removalStarts, starts)
 		}
 		rollout.Members = append(rollout.Members, next)
 	}
-	p.members, p.Step = st.members, rollout.Step()
+	p.members = st.members
+	p.Step = rollout.Step()
 	return p
 }
 
@@ -101,7 +104,8 @@ func (p *progress) stageOf(s Snapshot, m member, as waves.Member[member]) waves.
 	case lacks:
 		return waves.Waiting
 	}
-	if as.Unhealthy && as.Change != "" && (settings.Selects(s.Settings, m.Cluster.Cluster) || waves.Recorded(s.Settings, m.Name)) {
+	unhealthyAfterChange := as.Unhealthy && as.Change != ""
+	if unhealthyAfterChange && (settings.Selects(s.Settings, m.Cluster.Cluster) || waves.Recorded(s.Settings, m.Name)) {
 		return waves.Changing
 	}
 	return waves.Done

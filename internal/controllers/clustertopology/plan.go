@@ -136,7 +136,8 @@ func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
 	// Until the window, no hook announces the step, and repairs use the present version. An upgrade that cannot end is corrected at once.
 	if route := found.Route; s.Gate.Closed && route.ControlPlaneStable && route.WorkersStable && found.Versions.ControlPlane != route.ControlPlane {
 		found.ControlPlanePending = fmt.Sprintf("the control plane gets %s later: %s", found.Versions.ControlPlane, s.Gate.Message)
-		found.held, found.Versions.ControlPlane = true, route.ControlPlane
+		found.held = true
+		found.Versions.ControlPlane = route.ControlPlane
 	}
 	if s.Gate.Closed {
 		found.AdvanceIncomplete(input.Existing)
@@ -146,7 +147,9 @@ func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
 		found.Hold(input.Existing, "the control plane gets its next version after the hooks of extensions")
 		input.Draft = isNew(s.Cluster)
 	}
-	input.Versions, input.Discovered, input.Patched = found.Versions, s.External.Value.Variables, s.External.Value.Patched
+	input.Versions = found.Versions
+	input.Discovered = s.External.Value.Variables
+	input.Patched = s.External.Value.Patched
 	return input, nil
 }
 
@@ -239,7 +242,9 @@ func ownerOfOthers(cluster *clusterv1.Cluster, object *contract.Object) string {
 		return ""
 	}
 	for _, owner := range object.GetOwnerReferences() {
-		if owner.Kind == kind.Kind && strings.HasPrefix(owner.APIVersion, kind.Group+"/") && owner.UID != cluster.UID && owner.Name != cluster.Name {
+		isCluster := owner.Kind == kind.Kind && strings.HasPrefix(owner.APIVersion, kind.Group+"/")
+		isAnother := owner.UID != cluster.UID && owner.Name != cluster.Name
+		if isCluster && isAnother {
 			return owner.Name
 		}
 	}
@@ -282,7 +287,8 @@ func (c *changes) planAll(wanted topology.Objects) {
 // controlPlaneWaits reports whether the control plane has not got its next version yet. Other changes wait for it, because each
 // would replace all machines once more. A deleted template and a correction cannot wait: without them, the control plane may never become stable.
 func (c *changes) controlPlaneWaits(wanted topology.Objects) bool {
-	if c.ControlPlane == nil || c.ControlPlaneMachines == nil && wanted.ControlPlaneMachines != nil || topology.UpgradesInPlace(c.ControlPlane) {
+	templateIsGone := c.ControlPlaneMachines == nil && wanted.ControlPlaneMachines != nil
+	if c.ControlPlane == nil || templateIsGone || topology.UpgradesInPlace(c.ControlPlane) {
 		return false
 	}
 	return c.upgrade.ControlPlanePending != "" && c.upgrade.Versions.ControlPlane == c.ControlPlane.DesiredVersion()
@@ -322,8 +328,12 @@ const replicasAspect = "replicas"
 // keepReplicas preserves the number of machines when the topology no longer states it. Without another owner of the field, the
 // API server would remove it, and its default is 1. It returns nil if there is nothing to preserve.
 func keepReplicas(existing plan.Object, wanted *unstructured.Unstructured) plan.Action {
-	if _, stated, _ := unstructured.NestedFieldNoCopy(wanted.Object, "spec", "replicas"); stated ||
-		!plan.Manages(existing, topology.FieldManager, "spec", "replicas") || plan.Manages(existing, plan.FieldManager(name, replicasAspect), "spec", "replicas") {
+	if _, stated, _ := unstructured.NestedFieldNoCopy(wanted.Object, "spec", "replicas"); stated {
+		return nil
+	}
+	wouldBeRemoved := plan.Manages(existing, topology.FieldManager, "spec", "replicas") &&
+		!plan.Manages(existing, plan.FieldManager(name, replicasAspect), "spec", "replicas")
+	if !wouldBeRemoved {
 		return nil
 	}
 	replicas, found, err := unstructured.NestedInt64(plan.LiveObject(wanted.GroupVersionKind(), existing, "spec").Object, "spec", "replicas")

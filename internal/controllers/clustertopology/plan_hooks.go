@@ -33,7 +33,8 @@ func withHook(others plan.Decision, step *hooks.Step) plan.Decision {
 	if step.Failed {
 		decided.Outcome.Reason = runtimev1.ExtensionFailedReason
 	}
-	decided.Actions, decided.Recheck = slices.Concat(step.Actions, others.Actions), plan.Earliest(step.RecheckAt, others.Recheck)
+	decided.Actions = slices.Concat(step.Actions, others.Actions)
+	decided.Recheck = plan.Earliest(step.RecheckAt, others.Recheck)
 	return decided
 }
 

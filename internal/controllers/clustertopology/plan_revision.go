@@ -25,7 +25,9 @@ const (
 // planRevision records that all machines have the revision of the class. The next Clusters may change then.
 func planRevision(s Snapshot) plan.Decision {
 	converged := plan.Converge(clusterv1.ReconcileSucceededReason)
-	if s.Revision == "" || s.Revision != s.Cluster.Annotations[topology.RevisionAnnotation] || s.Revision == s.Cluster.Annotations[topology.DoneRevisionAnnotation] || !allComplete(s) {
+	applied := s.Revision != "" && s.Revision == s.Cluster.Annotations[topology.RevisionAnnotation]
+	recordedAsDone := s.Revision == s.Cluster.Annotations[topology.DoneRevisionAnnotation]
+	if !applied || recordedAsDone || !allComplete(s) {
 		return converged
 	}
 	if reaction := awaitedPoolReaction(s); !reaction.IsZero() {

@@ -40,7 +40,8 @@ func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings
 	problems := builtin.Problems(c.Cluster, situation)
 	for _, problem := range problems {
 		var stops bool
-		if isCurrent := builtin.IsCurrent(c.Cluster); problem.Starts {
+		isCurrent := builtin.IsCurrent(c.Cluster)
+		if problem.Starts {
 			stops = isCurrent && c.changesMachines(wanted)
 		} else {
 			stops = isCurrent || c.changesMachines(wanted) || c.problemsAtRunningVersion(situation) < len(problems)
@@ -77,8 +78,11 @@ func (c *changes) changesMachines(wanted topology.Objects) bool {
 	replaces := func(existing *contract.Object, template *unstructured.Unstructured) bool {
 		return template != nil && (existing == nil || existing.GetName() != template.GetName())
 	}
-	if c.ControlPlane == nil || c.Infrastructure == nil || topology.SpecHash(c.Infrastructure.Unstructured) != topology.SpecHash(wanted.Infrastructure) ||
-		!topology.SameKubeadmConfig(c.ControlPlane.Unstructured, wanted.ControlPlane, "spec", "kubeadmConfigSpec") {
+	if c.ControlPlane == nil || c.Infrastructure == nil {
+		return true
+	}
+	infrastructureChanges := topology.SpecHash(c.Infrastructure.Unstructured) != topology.SpecHash(wanted.Infrastructure)
+	if infrastructureChanges || !topology.SameKubeadmConfig(c.ControlPlane.Unstructured, wanted.ControlPlane, "spec", "kubeadmConfigSpec") {
 		return true
 	}
 	return replaces(c.ControlPlaneMachines, wanted.ControlPlaneMachines) || slices.ContainsFunc(wanted.Workers, func(workers topology.Workers) bool {
@@ -91,8 +95,11 @@ func (c *changes) changesMachines(wanted topology.Objects) bool {
 func (c *changes) changedInfrastructure(wanted *unstructured.Unstructured) string {
 	var has, wants hostsv1.HostCluster
 	convert := runtime.DefaultUnstructuredConverter.FromUnstructured
-	if c.Infrastructure == nil || wanted.GetKind() != hostsv1.HostClusterKind || !c.Infrastructure.Provisioned() ||
-		cmp.Or(convert(c.Infrastructure.Object, &has), convert(wanted.Object, &wants)) != nil {
+	isProvisionedHostCluster := c.Infrastructure != nil && wanted.GetKind() == hostsv1.HostClusterKind && c.Infrastructure.Provisioned()
+	if !isProvisionedHostCluster {
+		return ""
+	}
+	if err := cmp.Or(convert(c.Infrastructure.Object, &has), convert(wanted.Object, &wants)); err != nil {
 		return ""
 	}
 	before, after := has.Spec.ControlPlaneEndpoint, wants.Spec.ControlPlaneEndpoint

@@ -33,8 +33,10 @@ func (c *changes) scaleWaiting(workers Workers, wanted *unstructured.Unstructure
 	if !behind || !direct {
 		c.applyReplicas(existing, wanted)
 	}
+	scalesNow := len(c.actions) > before
+	needsRecord := recorded || !untouched || scalesNow
 	// The record follows the number, so a crash between them loses no change.
-	if behind && last != stated && (recorded || !untouched || len(c.actions) > before) {
+	if behind && last != stated && needsRecord {
 		values := map[string]string{statedReplicasAnnotation: stated}
 		c.actions = append(c.actions, hooks.Record(wanted.GroupVersionKind(), existing, values, "it can be scaled directly until its upgrade"))
 	}

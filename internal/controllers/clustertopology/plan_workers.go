@@ -73,8 +73,9 @@ func (c *changes) applyPool(existing Workers, wanted topology.Workers) {
 	if live := existing.Infrastructure; live != nil {
 		changed := live.GetAnnotations()[changedAnnotation]
 		domains, _, _ := unstructured.NestedStringSlice(wanted.Object.Object, "spec", "failureDomains")
-		if topology.SpecHash(live.Unstructured) != topology.SpecHash(wanted.Infrastructure) || existing.MachineSpec().Bootstrap.ConfigRef.Name != wanted.Bootstrap.GetName() ||
-			len(domains) > 0 && !slices.Equal(domains, existing.Pool.Spec.FailureDomains) {
+		specChanges := topology.SpecHash(live.Unstructured) != topology.SpecHash(wanted.Infrastructure)
+		domainsChange := len(domains) > 0 && !slices.Equal(domains, existing.Pool.Spec.FailureDomains)
+		if specChanges || existing.MachineSpec().Bootstrap.ConfigRef.Name != wanted.Bootstrap.GetName() || domainsChange {
 			changed = c.Now.UTC().Format(time.RFC3339)
 		}
 		if changed != "" {

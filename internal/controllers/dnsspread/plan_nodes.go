@@ -36,8 +36,9 @@ func choiceOfNodes(s Snapshot, crowded string) string {
 	for _, node := range s.Nodes {
 		// PreferNoSchedule outweighs the anti-affinity.
 		hard, soft := untolerated(spec, node)
-		if node.Name != crowded && conditions.NodeReady(&node) && !node.Spec.Unschedulable && hard == 0 &&
-			(soft <= present || !conditions.NodeReady(&s.Nodes[at])) && labels.SelectorFromSet(spec.NodeSelector).Matches(labels.Set(node.Labels)) {
+		schedulable := conditions.NodeReady(&node) && !node.Spec.Unschedulable && hard == 0
+		preferred := soft <= present || !conditions.NodeReady(&s.Nodes[at])
+		if node.Name != crowded && schedulable && preferred && labels.SelectorFromSet(spec.NodeSelector).Matches(labels.Set(node.Labels)) {
 			names = append(names, node.Name+" "+node.Status.NodeInfo.BootID)
 		}
 	}

@@ -88,7 +88,8 @@ func annotate(kind schema.GroupVersionKind, object metav1.Object, reason string,
 	}
 	for _, key := range slices.Sorted(maps.Keys(changes)) {
 		path := "/metadata/annotations/" + strings.ReplaceAll(key, "/", "~1")
-		if _, exists := object.GetAnnotations()[key]; changes[key] != "" {
+		_, exists := object.GetAnnotations()[key]
+		if changes[key] != "" {
 			operations = append(operations, plan.PatchOperation{Op: "add", Path: path, Value: changes[key]})
 		} else if exists {
 			operations = append(operations, plan.PatchOperation{Op: "remove", Path: path})

@@ -51,7 +51,8 @@ func addWorkers(s state, request restore.Request, proposal *restore.Proposal) {
 		case state == restore.Gone, state == restore.Silent && isFenced(s, request, machine):
 			proposal.Workers = append(proposal.Workers, machine.Name)
 		case state == restore.Silent && request.Asks:
-			proposal.Workers, proposal.Unfenced = append(proposal.Workers, machine.Name), append(proposal.Unfenced, machine.Name)
+			proposal.Workers = append(proposal.Workers, machine.Name)
+			proposal.Unfenced = append(proposal.Unfenced, machine.Name)
 		case state == restore.Silent:
 			staying = append(staying, machine.Name)
 		}
@@ -66,8 +67,9 @@ func addWorkers(s state, request restore.Request, proposal *restore.Proposal) {
 func addDisks(s state, request restore.Request, proposal *restore.Proposal) {
 	for _, machine := range s.Machines {
 		state := s.Members[machine.Name].State
-		if !request.Whole || proposal.Manual || s.Members[machine.Name].Alive || state != restore.Gone && state != restore.Silent ||
-			!slices.Contains(proposal.Lost, machine.Name) && !slices.Contains(proposal.Workers, machine.Name) {
+		unreachable := !s.Members[machine.Name].Alive && (state == restore.Gone || state == restore.Silent)
+		givenUp := slices.Contains(proposal.Lost, machine.Name) || slices.Contains(proposal.Workers, machine.Name)
+		if !request.Whole || proposal.Manual || !unreachable || !givenUp {
 			continue
 		}
 		// After a total loss, the Machine may be from a backup that is older than its volumes.

@@ -43,7 +43,8 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 		}
 	}
 	if undo := machineToUndo(s); request.Snapshot == "" && slices.Contains(proposal.Survivors, undo) {
-		proposal.Undo, proposal.Notes = undo, append(proposal.Notes, "The unfinished restore of a snapshot is undone: the data is that from before it.")
+		proposal.Undo = undo
+		proposal.Notes = append(proposal.Notes, "The unfinished restore of a snapshot is undone: the data is that from before it.")
 	}
 	if s.lost != nil && request.Snapshot == "" {
 		proposal.Notes = append(proposal.Notes, "The record of the last restore is lost. If that restore has installed a snapshot, the snapshot's data stays.")

@@ -74,7 +74,8 @@ func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 		if care := hostcare.RecordOf(machine); care.Outage && care.MayBeOff() {
 			continue // a user has accepted that it stops
 		}
-		if update := inplace.RecordOf(machine); s.Members[machine.Name].State == restore.Stopped && !machines.Deleting(machine) {
+		if s.Members[machine.Name].State == restore.Stopped && !machines.Deleting(machine) {
+			update := inplace.RecordOf(machine)
 			if precedence.Running(nil, machine) != 0 && update.Active() {
 				continue
 			} else if update.Damaged {

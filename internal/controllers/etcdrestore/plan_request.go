@@ -46,7 +46,10 @@ func answer(s state) plan.Decision {
 	default:
 		return begin(s, proposal, request.ID)
 	}
-	request.Answered, request.Approved, request.Refusal, request.Proposal = s.Now.UTC().Truncate(time.Second), false, refusal, nil
+	request.Answered = s.Now.UTC().Truncate(time.Second)
+	request.Approved = false
+	request.Refusal = refusal
+	request.Proposal = nil
 	if refusal == "" {
 		request.Proposal = &proposal
 	}
@@ -69,7 +72,8 @@ func begin(s state, proposal restore.Proposal, request string) plan.Decision {
 	var actions []plan.Action
 	if source := proposal.Snapshot; source != nil {
 		record.Snapshot = &restore.Snapshot{Name: source.Name, Time: source.Time}
-		if verify := (restore.Verify{Cluster: plan.RefTo(kind, s.Cluster), Snapshot: source.Name}); !proposal.Manual {
+		if !proposal.Manual {
+			verify := restore.Verify{Cluster: plan.RefTo(kind, s.Cluster), Snapshot: source.Name}
 			actions = append(actions, operate(verify, "nothing stops for a damaged snapshot"))
 		}
 	}

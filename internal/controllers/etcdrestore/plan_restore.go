@@ -117,7 +117,8 @@ func fence(s state) plan.Decision {
 		return startAgain(s, "the Machines with etcd's data are gone")
 	}
 	removal := remove(s, lostMachines(s), "it is lost, and its etcd member must not return")
-	if workers := remove(s, lostWorkers(s), "it is lost, and a successor needs its place"); removal == nil {
+	workers := remove(s, lostWorkers(s), "it is lost, and a successor needs its place")
+	if removal == nil {
 		removal = workers
 	} else if workers != nil && removal.Outcome.Kind == plan.Acting {
 		removal.Actions = append(removal.Actions, workers.Actions...)
@@ -154,7 +155,9 @@ func install(s state, operation restore.Install) plan.Decision {
 	if end := endUpdate(s); end != nil {
 		return act("", end)
 	}
-	operation.Machine, operation.New, operation.Revert = plan.RefTo(machineKind, s.target), s.running.Target == "", isReverted(s)
+	operation.Machine = plan.RefTo(machineKind, s.target)
+	operation.New = s.running.Target == ""
+	operation.Revert = isReverted(s)
 	return act("restoring the data on Machine "+s.target.Name, operate(operation, "all old members are fenced"), next)
 }
 
@@ -163,7 +166,8 @@ func leavingWorkers(s state) []string {
 	var names []string
 	for _, machine := range s.Machines {
 		_, undrained := machine.Annotations[clusterv1.ExcludeNodeDrainingAnnotation]
-		if !machines.Deleting(machine) || !machine.Status.NodeRef.IsDefined() || undrained || isHostDeleted(machine) || s.machine(machine.Name) != nil {
+		leavesWithDrain := machines.Deleting(machine) && machine.Status.NodeRef.IsDefined() && !undrained
+		if !leavesWithDrain || isHostDeleted(machine) || s.machine(machine.Name) != nil {
 			continue
 		}
 		if deleting := conditions.Find(machine.Status.Conditions, clusterv1.DeletingCondition); deleting == nil || deleting.Reason != clusterv1.RestoringEtcdReason {
@@ -175,7 +179,9 @@ func leavingWorkers(s state) []string {
 
 func advance(s state, step restore.Step, reason string) plan.Action {
 	record := *s.running
-	record.Step, record.Target, record.Since = step, s.target.Name, s.Now.UTC().Truncate(time.Second)
+	record.Step = step
+	record.Target = s.target.Name
+	record.Since = s.Now.UTC().Truncate(time.Second)
 	if step == restore.Done && record.Volumes != nil {
 		record.Volumes = strandedClaims(s)
 	}

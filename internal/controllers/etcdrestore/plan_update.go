@@ -59,7 +59,8 @@ func endUpdate(s state) plan.Action {
 		update = update.GivenUp(s.Now)
 	} else if update.Active() && update.Step != inplace.CleaningUp {
 		update = update.At(inplace.CleaningUp, s.Now)
-		update.Damaged, update.Problem = true, cmp.Or(update.Problem, "a restore of etcd has ended it")
+		update.Damaged = true
+		update.Problem = cmp.Or(update.Problem, "a restore of etcd has ended it")
 	}
 	if canRevert(before, s.running.Proposal) {
 		update.RevertedBy = s.running.ID

@@ -30,7 +30,8 @@ func status(s state, outcome plan.Outcome) Status {
 	switch {
 	case restore.InProgress(s.Cluster):
 		condition = conditions.True(clusterv1.RestoringEtcdCondition, clusterv1.RestoringEtcdReason, cmp.Or(message, "etcd is being restored"))
-		if outcome.Kind == plan.Blocked || outcome.Kind == plan.Acting && s.LastFailure != nil && s.LastFailure.Count >= failuresUntilBlocked {
+		keepsFailing := outcome.Kind == plan.Acting && s.LastFailure != nil && s.LastFailure.Count >= failuresUntilBlocked
+		if outcome.Kind == plan.Blocked || keepsFailing {
 			condition.Reason = clusterv1.RestoreBlockedReason
 		}
 	case outcome.Reason == clusterv1.QuorumLostReason:

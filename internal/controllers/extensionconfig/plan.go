@@ -39,7 +39,8 @@ func Plan(s Snapshot) plan.Plan[runtimev1.ExtensionConfigStatus] {
 	case s.LastFailure != nil:
 		discovered = conditions.False(discovered.Type, runtimev1.NotDiscoveredReason, s.LastFailure.Message)
 	case decided.Outcome.Kind == plan.Converged:
-		shown.Handlers, discovered = handlers, conditions.True(discovered.Type, runtimev1.DiscoveredReason, "")
+		shown.Handlers = handlers
+		discovered = conditions.True(discovered.Type, runtimev1.DiscoveredReason, "")
 	case decided.Outcome.Kind == plan.Blocked:
 		discovered = conditions.False(discovered.Type, runtimev1.NotDiscoveredReason, decided.Outcome.Message)
 	default:
@@ -86,7 +87,8 @@ func checkHandlers(config string, listed []runtimev1.ExtensionHandler) (handlers
 	}
 	listed = slices.SortedFunc(slices.Values(listed), func(a, b runtimev1.ExtensionHandler) int { return cmp.Compare(a.Name, b.Name) })
 	for i, h := range listed {
-		h.TimeoutSeconds, h.FailurePolicy = cmp.Or(h.TimeoutSeconds, hooks.DefaultTimeoutSeconds), cmp.Or(h.FailurePolicy, runtimev1.FailurePolicyFail)
+		h.TimeoutSeconds = cmp.Or(h.TimeoutSeconds, hooks.DefaultTimeoutSeconds)
+		h.FailurePolicy = cmp.Or(h.FailurePolicy, runtimev1.FailurePolicyFail)
 		switch {
 		case len(validation.IsDNS1123Label(h.Name)) > 0:
 			return nil, fmt.Sprintf("the name of handler %q is not a DNS label", h.Name)

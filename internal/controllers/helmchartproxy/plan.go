@@ -138,7 +138,8 @@ func askRepository(s Snapshot, planned *plan.Plan[helmv1.HelmChartProxyStatus]) 
 	}
 	run, due := resolution(s), s.Now
 	if s.Job.Of(run) {
-		run.Attempt, due = s.Job.Attempts, s.Job.Ended.Add(versionRecheck)
+		run.Attempt = s.Job.Attempts
+		due = s.Job.Ended.Add(versionRecheck)
 		if s.Job.Failed() {
 			planned.Warning = (plan.Warning{Reason: helmv1.ChartVersionUnknownReason, Message: s.Job.Err.Message, Key: "version"})
 			if !known {

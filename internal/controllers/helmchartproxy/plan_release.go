@@ -40,7 +40,8 @@ func desiredSpec(s Snapshot, t Target) helmv1.HelmReleaseProxySpec {
 		}
 	}
 	if last := cmp.Or(t.Release, t.Predecessor); last != nil { // the add-on provider may have generated its name
-		spec.ClusterRef, spec.ReleaseName = last.Spec.ClusterRef, cmp.Or(spec.ReleaseName, last.Spec.ReleaseName)
+		spec.ClusterRef = last.Spec.ClusterRef
+		spec.ReleaseName = cmp.Or(spec.ReleaseName, last.Spec.ReleaseName)
 	}
 	place := charts.PlaceFor(spec.ReleaseSettings, s.Chart.Name)
 	spec.ReleaseNamespace, spec.ReleaseName = place.Namespace, place.Name

@@ -69,7 +69,9 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		return s, err
 	}
 	record, invalid := charts.RecordOf(release)
-	if paused, _ := s.paused(); paused || invalid != nil || s.clusterGone() || !initialized(s.Cluster) || restore.ReplacesData(s.Cluster) {
+	paused, _ := s.paused()
+	clusterIsUsable := !s.clusterGone() && initialized(s.Cluster) && !restore.ReplacesData(s.Cluster)
+	if paused || invalid != nil || !clusterIsUsable {
 		return s, nil
 	}
 	get := func(key engine.Key, into plan.Object) error { return reader.APIReader().Get(ctx, key, into) }
@@ -78,7 +80,9 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		s.Unreachable = err.Error()
 	}
 	// Without a digest in the spec, the mark depends on the current content.
-	if s.State != nil && release.DeletionTimestamp == nil && (!s.deployed() || record.Place != charts.PlaceOf(release) || s.followsContent()) {
+	needsContent := s.State != nil && release.DeletionTimestamp == nil &&
+		(!s.deployed() || record.Place != charts.PlaceOf(release) || s.followsContent())
+	if needsContent {
 		var err error
 		if s.Request, s.ContentDigest, err = charts.NewRequest(release, get); err != nil {
 			s.ContentProblem = err.Error()

@@ -183,8 +183,9 @@ func working(verb charts.Verb) string { return fmt.Sprintf("waiting for Helm to 
 
 // withoutPods explains why Helm's wait does not end. A cluster with real nodes reports on its add-ons.
 func withoutPods(s Snapshot) string {
-	if s.Cluster == nil || s.Cluster.Spec.InfrastructureRef.Kind != "DevCluster" || conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition) != nil ||
-		!strings.Contains(s.Job.Err.Message, "deadline exceeded") {
+	runsNoPods := s.Cluster != nil && s.Cluster.Spec.InfrastructureRef.Kind == "DevCluster" &&
+		conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition) == nil
+	if !runsNoPods || !strings.Contains(s.Job.Err.Message, "deadline exceeded") {
 		return ""
 	}
 	return "; a cluster in memory runs no Pods, so use containers, or neither waves nor options.wait"

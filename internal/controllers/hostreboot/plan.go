@@ -57,7 +57,8 @@ func stopForDeleted(s state) *plan.Decision {
 	}
 	for _, machine := range s.Machines {
 		if record := hostcare.RecordOf(machine); machines.Deleting(machine) && record.MayBeOff() && record.Run == run.ID && record.Attempt == run.Attempt {
-			run.Stopped, run.Waiting = fmt.Sprintf("Machine %s was deleted before Host %s had returned from its reboot", machine.Name, record.Host), ""
+			run.Stopped = fmt.Sprintf("Machine %s was deleted before Host %s had returned from its reboot", machine.Name, record.Host)
+			run.Waiting = ""
 			return new(s.writeRun(run, run.Stopped))
 		}
 	}

@@ -161,7 +161,9 @@ func settingsProblem(s Snapshot) error {
 // configuration refers to.
 func blockInvalidConfiguration(s Snapshot, err error) plan.Decision {
 	decision := plan.Block("InvalidConfiguration", plan.RedactText(err.Error(), plan.LiveObject(kind, s.Config)))
-	if len(bootstrap.SecretKeys(s.Config.Spec)) > 0 || usesTemplates(s.Config.Spec) || s.Contents[hardening.SecretName(s.Cluster.Name)][hardening.Entry] != nil {
+	hasOutsideInput := len(bootstrap.SecretKeys(s.Config.Spec)) > 0 || usesTemplates(s.Config.Spec) ||
+		s.Contents[hardening.SecretName(s.Cluster.Name)][hardening.Entry] != nil
+	if hasOutsideInput {
 		decision = decision.RecheckAt(s.Now.Add(recheckSecrets))
 	}
 	return decision

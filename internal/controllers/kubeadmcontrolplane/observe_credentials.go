@@ -50,7 +50,8 @@ func observeCredentials(ctx context.Context, reader engine.Reader, s *Snapshot) 
 // observeExpiries reads the Secrets for warnings about their expiry only, while a pause or an invalid
 // spec prevents their renewal.
 func observeExpiries(ctx context.Context, reader engine.Reader, s *Snapshot) error {
-	if s.Cluster == nil || s.Cluster.DeletionTimestamp != nil || s.ControlPlane.DeletionTimestamp != nil || !recordedInitialized(*s) {
+	goneOrDeleting := s.Cluster == nil || s.Cluster.DeletionTimestamp != nil || s.ControlPlane.DeletionTimestamp != nil
+	if goneOrDeleting || !recordedInitialized(*s) {
 		return nil
 	}
 	ca, err := observeCertificates(ctx, reader, s)

@@ -50,7 +50,8 @@ func lacksRunningImage(s *state) bool {
 // addonsUpToDateCondition is nil unless the add-ons wait or are blocked.
 func addonsUpToDateCondition(s *state, outcome plan.Outcome) *metav1.Condition {
 	last := conditions.Find(s.ControlPlane.Status.Conditions, addons.UpToDateCondition)
-	if last == nil && outcome.Kind != plan.Blocked && len(s.Addons.WithoutImages) == 0 || !s.Addons.Observed || rolloutPending(s) {
+	nothingToReport := last == nil && outcome.Kind != plan.Blocked && len(s.Addons.WithoutImages) == 0
+	if nothingToReport || !s.Addons.Observed || rolloutPending(s) {
 		return nil
 	}
 	if decision := updateAddons(s); decision != nil && len(decision.Actions) == 0 {

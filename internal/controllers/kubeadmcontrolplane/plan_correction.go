@@ -23,7 +23,8 @@ const revertTimeout = 4 * time.Minute
 // needsCorrection reports whether a failed update has left a Machine broken, and nothing but another update can help it: no successor could
 // join. A lost connection counts only when the Cluster reports it, because each process starts without one.
 func needsCorrection(s *state, machine *machineState) bool {
-	if !machine.update.Damaged || !s.observed || s.unreachable == "" || precedence.UpdateOf(s.Cluster, machine.Machine) != precedence.Correction {
+	clusterIsUnreachable := s.observed && s.unreachable != ""
+	if !machine.update.Damaged || !clusterIsUnreachable || precedence.UpdateOf(s.Cluster, machine.Machine) != precedence.Correction {
 		return false
 	}
 	return isProbeFailing(s.Cluster) || restore.InProgress(s.Cluster) || s.Workload.OK() && len(s.all) == 1

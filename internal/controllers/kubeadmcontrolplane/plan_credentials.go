@@ -121,7 +121,8 @@ func withOwner(s Snapshot, secret *corev1.Secret) *corev1.Secret {
 // needsKubeconfig reports whether the kubeconfig has to be created or renewed and its authority can sign it.
 func needsKubeconfig(s Snapshot) bool {
 	ca, known := s.Certificates[credentials.ClusterCA]
-	if !known || ca.Missing || ca.StaleOwner != "" || ca.Problem != "" || ca.KeyMissing || !s.Cluster.Spec.ControlPlaneEndpoint.IsValid() {
+	canSign := known && !ca.Missing && ca.StaleOwner == "" && ca.Problem == "" && !ca.KeyMissing
+	if !canSign || !s.Cluster.Spec.ControlPlaneEndpoint.IsValid() {
 		return false
 	}
 	return s.Kubeconfig.Missing || (s.Kubeconfig.Managed && s.Kubeconfig.RenewalReason != "")

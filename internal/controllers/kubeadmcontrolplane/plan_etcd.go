@@ -118,7 +118,8 @@ func removeStrayMember(s *state) *plan.Decision {
 // strayReason explains why a member belongs to no Machine; empty when it belongs to one or may.
 func strayReason(s *state, member etcd.Member) string {
 	for _, machine := range slices.Concat(s.all, s.orphans) {
-		if machine.member != nil && machine.member.ID == member.ID && member.Started() || machine.mayStillJoin && mayBelongTo(s, machine, member) {
+		belongs := machine.member != nil && machine.member.ID == member.ID && member.Started()
+		if belongs || machine.mayStillJoin && mayBelongTo(s, machine, member) {
 			return ""
 		}
 	}

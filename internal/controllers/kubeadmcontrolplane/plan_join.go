@@ -122,7 +122,9 @@ func waitForMachines(s *state) *plan.Decision {
 	}
 	for _, machine := range sortedByAge(s.joining) {
 		if machine.failedToJoin {
-			if repair.OnHost(machine.Machine) && !hasHost(machine.Machine) && machine.Infrastructure != nil && !machine.Infrastructure.BootstrapEnded {
+			awaitsHost := repair.OnHost(machine.Machine) && !hasHost(machine.Machine)
+			awaitsBootstrap := machine.Infrastructure != nil && !machine.Infrastructure.BootstrapEnded
+			if awaitsHost && awaitsBootstrap {
 				return waitFor(s, "Machine %s waits for a Host and its installation", machine.Name)
 			}
 			return new(plan.Block("JoinFailed", fmt.Sprintf("Machine %s did not join: %s; correct the spec of KubeadmControlPlane %s, or delete the Machine, and a new one is created",

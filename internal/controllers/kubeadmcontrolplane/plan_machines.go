@@ -105,7 +105,8 @@ func newConfig(s Snapshot, machine *clusterv1.Machine) *unstructured.Unstructure
 	}
 	if id := machine.Annotations[clusterv1.RestoredEtcdAnnotation]; id != "" {
 		// The restore ends the hold when the old members are fenced.
-		annotations, joins = withAnnotation(annotations, clusterv1.RestoredEtcdAnnotation, id), false
+		annotations = withAnnotation(annotations, clusterv1.RestoredEtcdAnnotation, id)
+		joins = false
 	}
 	config := &bootstrapv1.KubeadmConfig{
 		ObjectMeta: metav1.ObjectMeta{

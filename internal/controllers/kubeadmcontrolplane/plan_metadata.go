@@ -80,7 +80,8 @@ func configUpdate(s *state, machine *machineState, reason string) (plan.Patch, b
 // infrastructureUpdate also follows the metadata that the infrastructure template has for its machines.
 func infrastructureUpdate(s *state, machine *machineState, reason string) (plan.Patch, bool) {
 	infrastructure := machine.Infrastructure
-	if infrastructure == nil || infrastructure.Metadata == nil || !s.Template.OK() || !isFromTemplate(s.ControlPlane, infrastructure) {
+	hasMetadata := infrastructure != nil && infrastructure.Metadata != nil
+	if !hasMetadata || !s.Template.OK() || !isFromTemplate(s.ControlPlane, infrastructure) {
 		return plan.Patch{}, false
 	}
 	wanted, err := newInfrastructure(s.Snapshot, machine.Machine)

@@ -13,8 +13,10 @@ import (
 // lack the binding through which their etcd is checked.
 func upgradeRestoredData(s *state) *plan.Decision {
 	version := s.ControlPlane.Spec.Version
-	if record, _ := restore.RecordOf(s.Cluster); record == nil || record.Snapshot == nil || !s.Addons.Observed ||
-		slices.ContainsFunc(s.all, func(machine *machineState) bool { return machine.Spec.Version != version || machine.update.Step != "" }) {
+	record, _ := restore.RecordOf(s.Cluster)
+	restoredFromSnapshot := record != nil && record.Snapshot != nil
+	changesVersion := func(machine *machineState) bool { return machine.Spec.Version != version || machine.update.Step != "" }
+	if !restoredFromSnapshot || !s.Addons.Observed || slices.ContainsFunc(s.all, changesVersion) {
 		return nil
 	}
 	if uploaded, problem := uploadedConfiguration(s.Snapshot); problem != nil || uploaded.KubernetesVersion() == version {

@@ -64,7 +64,9 @@ func completeMachines(s *state) *plan.Decision {
 
 // checkDataLost blocks when the control plane was initialized and no Machine that joined it is left.
 func checkDataLost(s *state) *plan.Decision {
-	if !recordedInitialized(s.Snapshot) && !hasJoinedMachines(s.Snapshot) || slices.ContainsFunc(s.all, func(machine *machineState) bool { return !machine.joinHeld }) {
+	hadData := recordedInitialized(s.Snapshot) || hasJoinedMachines(s.Snapshot)
+	mayHoldData := func(machine *machineState) bool { return !machine.joinHeld }
+	if !hadData || slices.ContainsFunc(s.all, mayHoldData) {
 		return nil
 	}
 	return new(plan.Block("ControlPlaneLost", fmt.Sprintf("the control plane was initialized, and all its Machines and the data of Cluster %s are gone; "+
@@ -211,7 +213,9 @@ func creatableMachines(s *state) int {
 		return allowed
 	}
 	for _, machine := range s.all {
-		if machine.deleting && s.stackedEtcd && !machine.Status.NodeRef.IsDefined() || !machine.deleting && (machine.joinHeld || machine.mayStillJoin) {
+		leavesWithoutNode := machine.deleting && !machine.Status.NodeRef.IsDefined()
+		mayJoin := !machine.deleting && (machine.joinHeld || machine.mayStillJoin)
+		if s.stackedEtcd && leavesWithoutNode || mayJoin {
 			return allowed
 		}
 	}

@@ -23,8 +23,8 @@ func withTemplateChange(s *state, upToDate metav1.Condition) metav1.Condition {
 	var outdated []string
 	for _, machine := range s.active {
 		infrastructure := machine.Infrastructure
-		if infrastructure != nil && infrastructure.Metadata != nil && isFromTemplate(s.ControlPlane, infrastructure) &&
-			!contract.SameRevision(infrastructure.Metadata.Annotations[contract.TemplateRevisionAnnotation], revision) {
+		fromTemplate := infrastructure != nil && infrastructure.Metadata != nil && isFromTemplate(s.ControlPlane, infrastructure)
+		if fromTemplate && !contract.SameRevision(infrastructure.Metadata.Annotations[contract.TemplateRevisionAnnotation], revision) {
 			outdated = append(outdated, machine.Name)
 		}
 	}

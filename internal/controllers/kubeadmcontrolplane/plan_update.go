@@ -50,7 +50,8 @@ func followUpdateOf(s *state, machine *machineState) *plan.Decision {
 // are repaired: the update may wait for just that.
 func resumeUpdate(s *state, machine *machineState) *plan.Decision {
 	way := machine.route
-	if way != nil && way.Pending == "" && way.To.ID() != machine.update.Change && route.Correctable(machine.Machine, s.ControlPlane.Spec.Version) {
+	superseded := way != nil && way.Pending == "" && way.To.ID() != machine.update.Change
+	if superseded && route.Correctable(machine.Machine, s.ControlPlane.Spec.Version) {
 		return new(route.Cancel(machine.Machine, s.Now))
 	}
 	if len(restartBlockers(s, machine)) > 0 {
@@ -113,7 +114,8 @@ func updateMachine(s *state, machine *machineState) *plan.Decision {
 	isBehind := func(other *machineState) bool { return route.OtherMinor(other.Spec.Version, record.Version) }
 	alone := restore.InProgress(s.Cluster) // the others are no members of the restored etcd
 	if isBehind(machine) && (alone || !slices.ContainsFunc(s.all, func(other *machineState) bool { return other != machine && isBehind(other) })) {
-		record.Irreversible, reason = true, "it is the last one with the old minor version; this is the point of no return"
+		record.Irreversible = true
+		reason = "it is the last one with the old minor version; this is the point of no return"
 	}
 	return new(plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine.Machine, record, reason)))
 }

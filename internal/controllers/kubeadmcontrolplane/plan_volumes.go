@@ -26,7 +26,8 @@ func holdForVolumes(s *state, list ...*machineState) *plan.Decision {
 	var advice volumes.Advice
 	for _, machine := range list {
 		if volumes.Pinned(machine.Machine) || s.ControlPlane.DeletionTimestamp != nil && volumes.Held(machine.Machine) {
-			held, advice = append(held, machine.Machine), volumeAdvice(s, machine)
+			held = append(held, machine.Machine)
+			advice = volumeAdvice(s, machine)
 		}
 	}
 	return volumes.Hold(advice, held...)

@@ -281,7 +281,8 @@ func observeControlPlane(ctx context.Context, reader engine.Reader, machine *clu
 	worker := !machines.IsControlPlane(machine)
 	for i := range list.Items {
 		other := &list.Items[i]
-		if other.UID != machine.UID && other.Spec.ClusterName == cluster.Name && machines.IsControlPlane(other) && (worker || !machines.Deleting(other)) {
+		isOtherControlPlane := other.UID != machine.UID && other.Spec.ClusterName == cluster.Name && machines.IsControlPlane(other)
+		if isOtherControlPlane && (worker || !machines.Deleting(other)) {
 			observed.OtherMachines++
 		}
 	}

@@ -103,7 +103,8 @@ func readDisk(ctx context.Context, workloads engine.Workloads, s *Snapshot, host
 	}
 	for volume := range pointers(list.Items) {
 		described, _ := volumes.From(volume)
-		if described.Foreign || volume.DeletionTimestamp != nil || !slices.Contains(hosts, volumes.HostOf(volume)) || !volumes.Discards(s.Machine, volume.Name) {
+		onThisDisk := !described.Foreign && slices.Contains(hosts, volumes.HostOf(volume))
+		if !onThisDisk || volume.DeletionTimestamp != nil || !volumes.Discards(s.Machine, volume.Name) {
 			continue
 		}
 		users, err := usersOf(ctx, workload, volume.Spec.ClaimRef)

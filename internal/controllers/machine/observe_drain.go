@@ -58,7 +58,9 @@ func observeDrain(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	derived := newState(*s)
 	_, hooksDone := waitForPreDrainHooks(derived)
 	paused, _ := lifecycle.Paused(s.Cluster, s.Machine)
-	if paused || derived.awaitsRestore || !s.Node.OK() || node == nil || !derived.needsNodeCleanup || derived.deleting && !hooksDone {
+	hasNodeToDrain := s.Node.OK() && node != nil && derived.needsNodeCleanup
+	awaitsHooks := derived.deleting && !hooksDone
+	if paused || derived.awaitsRestore || !hasNodeToDrain || awaitsHooks {
 		return
 	}
 	draining, detaching := !derived.drain.over, !derived.detach.over && !nodeUnreachable(node)
@@ -88,7 +90,8 @@ func observeDrain(ctx context.Context, reader engine.Reader, s *Snapshot) {
 // observeDaemonPods ignores errors, because Kubernetes deletes these Pods too.
 func observeDaemonPods(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	node, derived := s.Node.Value, newState(*s)
-	if !s.Node.OK() || node == nil || node.DeletionTimestamp != nil || !derived.needsNodeCleanup || derived.hostMayExist {
+	hasNodeToDelete := s.Node.OK() && node != nil && node.DeletionTimestamp == nil && derived.needsNodeCleanup
+	if !hasNodeToDelete || derived.hostMayExist {
 		return
 	}
 	pods := &corev1.PodList{}

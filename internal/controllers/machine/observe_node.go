@@ -48,7 +48,8 @@ func observeNode(ctx context.Context, reader engine.Reader, snapshot *Snapshot) 
 		snapshot.Node = nodeByProviderID(ctx, reader, nodes, id)
 		snapshot.Start = observeStart(ctx, nodes, *snapshot)
 	}
-	if wasRestored(snapshot.Cluster) && (machines.Deleting(snapshot.Machine) || drainsForUpdate(snapshot.Machine)) && !byName && snapshot.Node.OK() {
+	drainsAfterRestore := wasRestored(snapshot.Cluster) && (machines.Deleting(snapshot.Machine) || drainsForUpdate(snapshot.Machine))
+	if drainsAfterRestore && !byName && snapshot.Node.OK() {
 		node, err := liveNode(ctx, workloads, *snapshot, id)
 		snapshot.Node = plan.Observed(node, err, reader.Now())
 	}

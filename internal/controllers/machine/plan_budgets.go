@@ -87,7 +87,9 @@ func (b *budgetState) reserve(pod *corev1.Pod) *evictionBlock {
 	status := budget.Status
 	if !conditions.PodReady(pod) {
 		policy := budget.Spec.UnhealthyPodEvictionPolicy
-		if policy != nil && *policy == policyv1.AlwaysAllow || status.DesiredHealthy > 0 && status.CurrentHealthy >= status.DesiredHealthy {
+		alwaysAllowed := policy != nil && *policy == policyv1.AlwaysAllow
+		budgetIsMet := status.DesiredHealthy > 0 && status.CurrentHealthy >= status.DesiredHealthy
+		if alwaysAllowed || budgetIsMet {
 			return nil
 		}
 	}

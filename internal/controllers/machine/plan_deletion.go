@@ -50,8 +50,9 @@ func waitForRestore(s state) (decided plan.Decision, done bool) {
 // plane serves. Before that, its Pods have nowhere to go; after the hook is removed, the Node would not be
 // drained any more.
 func waitForSuccessor(s state) (decided plan.Decision, done bool) {
-	if s.clusterDeleting || !s.hasNode && !mayInitialize(s) || s.drain.over ||
-		!machines.IsControlPlane(s.Machine) || !machines.HasControlPlaneHook(s.Machine) || s.ControlPlane.ServingMachines > 0 {
+	drainIsAhead := (s.hasNode || mayInitialize(s)) && !s.drain.over
+	needsSuccessor := machines.IsControlPlane(s.Machine) && machines.HasControlPlaneHook(s.Machine) && s.ControlPlane.ServingMachines == 0
+	if s.clusterDeleting || !drainIsAhead || !needsSuccessor {
 		return decided, true
 	}
 	return plan.Wait("WaitingForSuccessor", fmt.Sprintf("no other control-plane Machine serves yet: the Node is drained when one has joined, or when somebody removes the annotation %s and accepts the outage",

@@ -75,7 +75,8 @@ func (p classifiedPods) message(s state) string {
 func podNames(pods []*corev1.Pod) string {
 	var names, system []string
 	for _, pod := range pods {
-		if name := pod.Namespace + "/" + pod.Name; pod.Namespace == metav1.NamespaceSystem {
+		name := pod.Namespace + "/" + pod.Name
+		if pod.Namespace == metav1.NamespaceSystem {
 			system = append(system, name)
 		} else {
 			names = append(names, name)

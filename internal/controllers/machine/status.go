@@ -75,7 +75,8 @@ func initialization(s state) clusterv1.MachineInitializationStatus {
 	if dataCreated && ptr.Deref(bootstrap.DataSecretName, "") != "" || machines.InPool(s.Machine) {
 		flags.BootstrapDataSecretCreated = ptr.To(true)
 	}
-	if s.infrastructure != nil && s.infrastructure.Provisioned() && s.infrastructure.ProviderID() != "" && s.Machine.Spec.ProviderID == s.infrastructure.ProviderID() {
+	provisioned := s.infrastructure != nil && s.infrastructure.Provisioned()
+	if provisioned && s.infrastructure.ProviderID() != "" && s.Machine.Spec.ProviderID == s.infrastructure.ProviderID() {
 		flags.InfrastructureProvisioned = ptr.To(true)
 	}
 	return flags

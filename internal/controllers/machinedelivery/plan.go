@@ -67,7 +67,9 @@ func decide(s Snapshot) plan.Decision {
 	}
 	// The first failure is not recorded, because that would end a waiting command.
 	if failure := s.LastFailure; failure != nil && failure.Action == deliver.String() && (failure.Count > 1 || failedBefore) {
-		wanted.Reason, wanted.Message, wanted.Failed = failure.Reason, fmt.Sprintf("%.1500s", failure.Message), s.Now.UTC().Truncate(time.Second)
+		wanted.Reason = failure.Reason
+		wanted.Message = fmt.Sprintf("%.1500s", failure.Message)
+		wanted.Failed = s.Now.UTC().Truncate(time.Second)
 		return plan.Act("Marking", "", record(s, wanted))
 	}
 	return plan.Act("Delivering", "", deliver, record(s, wanted))

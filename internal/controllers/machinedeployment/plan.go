@@ -101,8 +101,12 @@ func adoptDeployment(s state) plan.Apply {
 // MachineDeployment with the same name, identified by the label that this controller sets. The selector alone is not
 // sufficient, because it may match every MachineSet of the Cluster, and the rollout would replace their Machines.
 func canAdopt(deployment *clusterv1.MachineDeployment, set *clusterv1.MachineSet) bool {
-	if metav1.GetControllerOf(set) != nil || set.DeletionTimestamp != nil || set.Spec.ClusterName != deployment.Spec.ClusterName ||
-		set.Labels[clusterv1.MachineDeploymentNameLabel] != machines.LabelValue(deployment.Name) {
+	if metav1.GetControllerOf(set) != nil || set.DeletionTimestamp != nil {
+		return false
+	}
+	fromPredecessor := set.Spec.ClusterName == deployment.Spec.ClusterName &&
+		set.Labels[clusterv1.MachineDeploymentNameLabel] == machines.LabelValue(deployment.Name)
+	if !fromPredecessor {
 		return false
 	}
 	selector, err := metav1.LabelSelectorAsSelector(&deployment.Spec.Selector)
@@ -130,7 +134,8 @@ func autoscalerReplicas(s state) plan.Action {
 	hadOwner := true
 	read := func(set *clusterv1.MachineSet) {
 		if recorded, err := strconv.ParseInt(set.Annotations[clusterv1.DesiredReplicasAnnotation], 10, 32); err == nil {
-			before, hadOwner = new(int32(recorded)), set.Annotations[machines.UnownedReplicasAnnotation] == ""
+			before = new(int32(recorded))
+			hadOwner = set.Annotations[machines.UnownedReplicasAnnotation] == ""
 		}
 	}
 	// The last record is used. Deleting MachineSets come first, because their records are not updated any more.

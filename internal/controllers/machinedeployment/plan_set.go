@@ -90,7 +90,8 @@ func machineTemplate(s Snapshot, selector metav1.LabelSelector) *clusterv1.Machi
 	// With a class, the template has the labels that Cluster API gives it. Machines get the MachineDeployment's name from the set's own labels.
 	const label = clusterv1.MachineDeploymentNameLabel
 	_, hasClass := s.Deployment.Labels[clusterv1.ClusterTopologyOwnedLabel]
-	if hasClass && s.Deployment.Spec.Template.Labels[label] == "" && selector.MatchLabels[label] == "" && len(selector.MatchExpressions) == 0 {
+	selectorMayNeedLabel := selector.MatchLabels[label] != "" || len(selector.MatchExpressions) > 0
+	if hasClass && s.Deployment.Spec.Template.Labels[label] == "" && !selectorMayNeedLabel {
 		delete(template.Labels, label)
 	}
 	return template

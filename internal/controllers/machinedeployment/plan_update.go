@@ -28,7 +28,8 @@ func (s *state) chooseInPlace() {
 		}
 		withNodes := s.setsWithNodes()
 		if len(withNodes) > 1 && strategy == inplace.Only {
-			s.halfReplaced, s.rollout.New = true, -1
+			s.halfReplaced = true
+			s.rollout.New = -1
 		}
 		if len(withNodes) != 1 || len(withNodes[0].outdated) == 0 || inplace.RolloutOf(withNodes[0]).Refused == machines.RolloutKey(s.Deployment, s.Now) {
 			return

@@ -30,7 +30,8 @@ func holdForVolumes(s state) *plan.Decision {
 		return nil
 	}
 	for _, set := range s.activeSets() {
-		if len(set.outdated) > 0 && set.state.Held > 0 && !s.inPlace && !s.rolloutPaused && !s.rollout.OnDelete {
+		replacesMachines := !s.inPlace && !s.rolloutPaused && !s.rollout.OnDelete
+		if replacesMachines && len(set.outdated) > 0 && set.state.Held > 0 {
 			return volumes.Hold(machines.VolumeAdvice(set.MachineSet, s.Deployment, s.Now), volumes.OnlyPinned(s.outdated)...)
 		}
 	}
@@ -63,7 +64,8 @@ func (s *state) chooseSideBySide(strategy inplace.Strategy, delegated int) bool 
 	default:
 		s.inPlace, s.newSet = true, sets[next]
 	}
-	s.sideBySide, s.rollout.New = true, slices.Index(s.sets, s.newSet)
+	s.sideBySide = true
+	s.rollout.New = slices.Index(s.sets, s.newSet)
 	return true
 }
 
@@ -102,7 +104,8 @@ func deletionOrderOf(s state, sets []*machineSet) []*clusterv1.Machine {
 // Outdated ones do not count: their turn, which may be their cure, comes later.
 func unsettledNeighbor(s state) string {
 	for _, set := range s.sets {
-		if set != s.newSet && len(set.outdated) == 0 && (set.state.Available != set.state.Machines || set.state.Machines != set.state.Replicas) {
+		settled := set.state.Available == set.state.Machines && set.state.Machines == set.state.Replicas
+		if set != s.newSet && len(set.outdated) == 0 && !settled {
 			return set.Name
 		}
 	}

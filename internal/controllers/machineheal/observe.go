@@ -112,7 +112,8 @@ func (o observer) readMachines(ctx context.Context, reader engine.Reader, s *Sna
 		if repair.OnHost(m.Machine) {
 			m.Host = claims[m.Spec.InfrastructureRef.Name]
 		}
-		if m.Host != nil && m.has(controlplanev1.APIServerPodHealthyCondition) && m.obstacle() == "" && failing(m.Machine) == nil && !m.hostIsOff() {
+		isControlPlaneOnHost := m.Host != nil && m.has(controlplanev1.APIServerPodHealthyCondition)
+		if isControlPlaneOnHost && m.obstacle() == "" && failing(m.Machine) == nil && !m.hostIsOff() {
 			kept, retry := o.nodes.Kept(m.Machine)
 			m.Unkept, m.KeepAt = !kept, retry
 		}

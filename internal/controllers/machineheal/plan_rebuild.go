@@ -17,7 +17,9 @@ import (
 
 // beginRebuild only writes the record. Other operations then wait, and the next plan checks the members again.
 func (s state) beginRebuild(m Machine, record healing.Record, found finding) []plan.Action {
-	record.Rebuild, record.Member, record.Cause = true, s.memberOf(m).ID, found.message
+	record.Rebuild = true
+	record.Member = s.memberOf(m).ID
+	record.Cause = found.message
 	return write(m, record.At(healing.Removing, s.Now))
 }
 

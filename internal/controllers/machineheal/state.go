@@ -33,7 +33,8 @@ var componentConditions = []string{
 func failing(machine *clusterv1.Machine) (oldest *metav1.Condition) {
 	for _, conditionType := range componentConditions {
 		condition := conditions.Find(machine.Status.Conditions, conditionType)
-		if condition != nil && condition.Status != metav1.ConditionTrue && (oldest == nil || condition.LastTransitionTime.Before(&oldest.LastTransitionTime)) {
+		fails := condition != nil && condition.Status != metav1.ConditionTrue
+		if fails && (oldest == nil || condition.LastTransitionTime.Before(&oldest.LastTransitionTime)) {
 			oldest = condition
 		}
 	}

@@ -49,8 +49,8 @@ func (m Machine) agrees(with healing.Member) bool {
 // memberOf finds a Machine in the majority's list. The ID is 0 if it is not listed. Addresses count, because damaged data has no or another ID.
 func (s state) memberOf(m Machine) etcd.Member {
 	for _, member := range s.agreed.Members {
-		if m.Report != nil && slices.Contains(member.PeerURLs, strings.Split(m.Report.Etcd.PeerURL, ",")[0]) ||
-			m.agrees(s.agreed) && m.Report.Etcd.ID == member.ID {
+		sameAddress := m.Report != nil && slices.Contains(member.PeerURLs, strings.Split(m.Report.Etcd.PeerURL, ",")[0])
+		if sameAddress || m.agrees(s.agreed) && m.Report.Etcd.ID == member.ID {
 			return member
 		}
 	}

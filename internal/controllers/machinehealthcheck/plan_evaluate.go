@@ -99,7 +99,9 @@ func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
 		t.health = healthy
 	}
 	if machines.Deleting(machine) && t.health != unhealthy {
-		t.health, t.message, t.due = undetermined, "it is being deleted", time.Time{}
+		t.health = undetermined
+		t.message = "it is being deleted"
+		t.due = time.Time{}
 	}
 	return t
 }
@@ -120,7 +122,10 @@ func lastResult(machine *clusterv1.Machine) target {
 }
 
 func (t target) unhealthyBecause(reason, message string) target {
-	t.health, t.reason, t.message, t.due = unhealthy, reason, message, time.Time{}
+	t.health = unhealthy
+	t.reason = reason
+	t.message = message
+	t.due = time.Time{}
 	return t
 }
 
@@ -221,7 +226,8 @@ func checkAPIServer(s Snapshot, t target) target {
 		failed = failed || server != nil && server.Reason == controlplanev1.DoesNotExistReason
 	}
 	builtIn := repair.OnHost(t.machine) || slices.Contains([]string{"DockerMachine", "DevMachine"}, t.machine.Spec.InfrastructureRef.Kind)
-	if !failed || !builtIn || t.health == unhealthy || !conditions.HasStatus(t.machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue) {
+	nodeIsReady := conditions.HasStatus(t.machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue)
+	if !failed || !builtIn || t.health == unhealthy || !nodeIsReady {
 		return t
 	}
 	// The time begins again when the host returns, and with each step of a rebuild.

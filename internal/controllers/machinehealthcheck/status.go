@@ -39,8 +39,11 @@ func status(s state) clusterv1.MachineHealthCheckStatus {
 func keepStatusUntil(s state) time.Time {
 	allowed := conditions.Find(s.HealthCheck.Status.Conditions, clusterv1.RemediationAllowedCondition)
 	unreachable := s.precondition.reason == clusterv1.ConnectionDownReason || s.precondition.reason == clusterv1.InspectionFailedReason
-	if !unreachable || s.specProblem != "" || allowed == nil || allowed.Status == metav1.ConditionUnknown || allowed.ObservedGeneration != s.HealthCheck.Generation ||
-		s.HealthCheck.DeletionTimestamp != nil || s.Cluster.DeletionTimestamp != nil {
+	statusIsCurrent := allowed != nil && allowed.Status != metav1.ConditionUnknown && allowed.ObservedGeneration == s.HealthCheck.Generation
+	if !unreachable || s.specProblem != "" || !statusIsCurrent {
+		return time.Time{}
+	}
+	if s.HealthCheck.DeletionTimestamp != nil || s.Cluster.DeletionTimestamp != nil {
 		return time.Time{}
 	}
 	return allowed.LastTransitionTime.Add(statusHandoverTime)

@@ -187,7 +187,8 @@ func listInfraMachines(ctx context.Context, reader engine.Reader, s Snapshot) ([
 }
 
 func observeNodes(ctx context.Context, reader engine.Reader, s Snapshot) ([]*corev1.Node, error) {
-	if reader.Workloads() == nil || s.Cluster == nil || s.Cluster.DeletionTimestamp != nil || !s.Cluster.Spec.ControlPlaneEndpoint.IsValid() {
+	mayBeConnected := s.Cluster != nil && s.Cluster.DeletionTimestamp == nil && s.Cluster.Spec.ControlPlaneEndpoint.IsValid()
+	if reader.Workloads() == nil || !mayBeConnected {
 		return nil, engine.ErrNotConnected
 	}
 	workload, err := reader.Workloads().Reader(ctx, clusterKey(s.Pool))

@@ -82,7 +82,8 @@ func nextStep(s state) (decided plan.Decision, found bool) {
 		if len(actions) == 0 {
 			continue
 		}
-		decided, found = plan.Act(step.reason, "", actions...), true
+		decided = plan.Act(step.reason, "", actions...)
+		found = true
 		// Nothing may be created before the pool has its finalizer.
 		if !slices.ContainsFunc(actions, s.LastFailure.Of) || !slices.Contains(s.Pool.Finalizers, clusterv1.MachinePoolFinalizer) {
 			break
@@ -116,7 +117,8 @@ func appendAction(actions []plan.Action, action plan.Action) []plan.Action {
 // adoptions make the Cluster an owner of the pool, and the pool the controller of its objects.
 func adoptions(s state) []plan.Action {
 	actions := owners.Renew(kind, s.Pool)
-	if !slices.Contains(s.Pool.Finalizers, clusterv1.MachinePoolFinalizer) || !machines.Owns(s.Cluster, s.Pool) || s.Pool.Labels[clusterv1.ClusterNameLabel] != s.Cluster.Name {
+	adoptedByCluster := machines.Owns(s.Cluster, s.Pool) && s.Pool.Labels[clusterv1.ClusterNameLabel] == s.Cluster.Name
+	if !slices.Contains(s.Pool.Finalizers, clusterv1.MachinePoolFinalizer) || !adoptedByCluster {
 		apply := plan.AddFinalizer(kind, s.Pool, clusterv1.MachinePoolFinalizer)
 		apply.Object.SetLabels(map[string]string{clusterv1.ClusterNameLabel: s.Cluster.Name})
 		if !metav1.IsControlledBy(s.Pool, s.Cluster) {
@@ -131,14 +133,19 @@ func adoptions(s state) []plan.Action {
 		actions = append(actions, plan.Apply{Object: intent, Reason: reason})
 	}
 	for _, object := range []*contract.Object{s.config, s.infrastructure} {
-		if object != nil && object.GetDeletionTimestamp() == nil && (!metav1.IsControlledBy(object, s.Pool) || object.GetLabels()[clusterv1.ClusterNameLabel] != s.Cluster.Name) {
+		if object == nil {
+			continue
+		}
+		adopted := metav1.IsControlledBy(object, s.Pool) && object.GetLabels()[clusterv1.ClusterNameLabel] == s.Cluster.Name
+		if object.GetDeletionTimestamp() == nil && !adopted {
 			adopt(object.GroupVersionKind(), object, "MachinePool "+s.Pool.Name+" refers to it")
-		} else if object != nil {
+		} else {
 			actions = append(actions, owners.Renew(object.GroupVersionKind(), object)...)
 		}
 	}
 	for _, machine := range s.Machines {
-		if machines.InPool(machine) && metav1.GetControllerOf(machine) == nil && !machines.Deleting(machine) && s.infraMachines[machine.Spec.InfrastructureRef] != nil {
+		isOrphan := machines.InPool(machine) && metav1.GetControllerOf(machine) == nil && !machines.Deleting(machine)
+		if isOrphan && s.infraMachines[machine.Spec.InfrastructureRef] != nil {
 			adopt(machineKind, machine, "its host belongs to the pool, and it has no controller")
 		}
 	}

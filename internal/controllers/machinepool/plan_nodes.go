@@ -22,7 +22,8 @@ func nodeActions(s state) []plan.Action {
 	complete := s.provisioned() && len(s.providerIDs) >= int(ptr.Deref(s.infrastructure.Replicas().Current, 0))
 	var actions []plan.Action
 	for _, node := range managedNodes(s) {
-		if _, ready := readySince(node); s.listsHost(node.Spec.ProviderID) {
+		_, ready := readySince(node)
+		if s.listsHost(node.Spec.ProviderID) {
 			actions = append(actions, initializeNode(s, node)...)
 		} else if complete || !ready {
 			actions = append(actions, deleteNode(s, node))

@@ -72,7 +72,10 @@ func (s state) provisioned() bool {
 }
 
 func usableObject(pool *clusterv1.MachinePool, object *contract.Object) *contract.Object {
-	if object != nil && !isTemplate(object.GetKind()) && (metav1.GetControllerOf(object) == nil || metav1.IsControlledBy(object, pool)) {
+	if object == nil || isTemplate(object.GetKind()) {
+		return nil
+	}
+	if metav1.GetControllerOf(object) == nil || metav1.IsControlledBy(object, pool) {
 		return object
 	}
 	return nil

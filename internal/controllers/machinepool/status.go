@@ -48,7 +48,8 @@ func countNodes(s state) hostCounts {
 	if s.infrastructure != nil {
 		counted.Replicas = max(counted.Replicas, min(ptr.Deref(s.infrastructure.Replicas().Current, 0), clusterv1.MaxReplicas))
 	}
-	if last := s.Pool.Status; !s.Nodes.OK() && counted.Replicas > 0 {
+	if !s.Nodes.OK() && counted.Replicas > 0 {
+		last := s.Pool.Status
 		counted.Ready, counted.Available = min(ptr.Deref(last.ReadyReplicas, 0), counted.Replicas), min(ptr.Deref(last.AvailableReplicas, 0), counted.Replicas)
 		counted.versions = last.Versions
 	}

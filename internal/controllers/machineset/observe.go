@@ -154,7 +154,8 @@ func observeMachines(ctx context.Context, reader engine.Reader, s *Snapshot) err
 
 // createsFirstMachines reports whether the MachineSet would begin a new cluster. Machines prove a start also when all statuses are lost.
 func createsFirstMachines(s Snapshot, listed []clusterv1.Machine) bool {
-	if s.Cluster == nil || s.Cluster.DeletionTimestamp != nil || s.MachineSet.DeletionTimestamp != nil || ptr.Deref(s.MachineSet.Spec.Replicas, 1) == 0 {
+	goneOrDeleting := s.Cluster == nil || s.Cluster.DeletionTimestamp != nil || s.MachineSet.DeletionTimestamp != nil
+	if goneOrDeleting || ptr.Deref(s.MachineSet.Spec.Replicas, 1) == 0 {
 		return false
 	}
 	paused, _ := lifecycle.Paused(s.Cluster, s.MachineSet)

@@ -255,7 +255,9 @@ func scaleUp(s state) plan.Decision {
 // MachineSet then creates no Machines, and gets no other owner that would prevent its deletion.
 func deletingDeployment(s Snapshot) string {
 	owner := metav1.GetControllerOf(s.MachineSet)
-	if owner == nil || owner.Kind != clusterv1.MachineDeploymentKind || s.Deployment != nil && s.Deployment.DeletionTimestamp == nil {
+	ownedByDeployment := owner != nil && owner.Kind == clusterv1.MachineDeploymentKind
+	deploymentStays := s.Deployment != nil && s.Deployment.DeletionTimestamp == nil
+	if !ownedByDeployment || deploymentStays {
 		return ""
 	}
 	return owner.Name
@@ -288,7 +290,8 @@ func correctOwners(s state) []plan.Action {
 func adoptions(s Snapshot) []plan.Action {
 	var actions []plan.Action
 	for _, machine := range s.Machines {
-		if metav1.GetControllerOf(machine) != nil || machines.Deleting(machine) || machines.IsControlPlane(machine) || !matchesSelector(s.MachineSet, machine.Labels) {
+		isOrphanedWorker := metav1.GetControllerOf(machine) == nil && !machines.Deleting(machine) && !machines.IsControlPlane(machine)
+		if !isOrphanedWorker || !matchesSelector(s.MachineSet, machine.Labels) {
 			continue
 		}
 		intent := plan.IntentFor(machineKind, machine)

@@ -16,7 +16,8 @@ func invariants(snapshot Snapshot, decided plan.Plan[clusterv1.MachineSetStatus]
 	s := newState(snapshot)
 	owned, remediated := map[types.UID]bool{}, map[types.UID]bool{}
 	for _, machine := range s.owned {
-		owned[machine.UID], remediated[machine.UID] = true, givesUp(s, machine) != ""
+		owned[machine.UID] = true
+		remediated[machine.UID] = givesUp(s, machine) != ""
 	}
 	for _, machine := range s.remediation.replace {
 		remediated[machine.UID] = true

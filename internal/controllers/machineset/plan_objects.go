@@ -127,8 +127,12 @@ func updateObjectsInPlace(s state) []plan.Action {
 			object *contract.Object
 			wanted *unstructured.Unstructured
 		}{{objects.Bootstrap, bootstrap}, {objects.Infrastructure, infrastructure}} {
-			if pair.object == nil || pair.wanted == nil || pair.object.GetDeletionTimestamp() != nil || !metav1.IsControlledBy(pair.object, machine) ||
-				pair.object.GetAnnotations()[clusterv1.TemplateClonedFromNameAnnotation] != pair.wanted.GetAnnotations()[clusterv1.TemplateClonedFromNameAnnotation] {
+			if pair.object == nil || pair.wanted == nil {
+				continue
+			}
+			const clonedFrom = clusterv1.TemplateClonedFromNameAnnotation
+			belongsToMachine := pair.object.GetDeletionTimestamp() == nil && metav1.IsControlledBy(pair.object, machine)
+			if !belongsToMachine || pair.object.GetAnnotations()[clonedFrom] != pair.wanted.GetAnnotations()[clonedFrom] {
 				continue
 			}
 			contract.KeepTemplateRevision(pair.wanted, pair.object)

@@ -41,8 +41,8 @@ func templateChanges(s state) string {
 		var outdated []string
 		for _, machine := range s.active {
 			object := part.object(s.Objects[machine.Name])
-			if object != nil && object.GetAnnotations()[clusterv1.TemplateClonedFromNameAnnotation] == template.GetName() &&
-				!contract.SameRevision(object.GetAnnotations()[contract.TemplateRevisionAnnotation], current) {
+			fromTemplate := object != nil && object.GetAnnotations()[clusterv1.TemplateClonedFromNameAnnotation] == template.GetName()
+			if fromTemplate && !contract.SameRevision(object.GetAnnotations()[contract.TemplateRevisionAnnotation], current) {
 				outdated = append(outdated, machine.Name)
 			}
 		}

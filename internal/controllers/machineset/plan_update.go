@@ -205,7 +205,8 @@ func chooseRoutes(s state) (routes []route.Route, obstacle, pending string) {
 		if way.Obstacle != "" {
 			return nil, way.Obstacle, ""
 		}
-		routes, pending = append(routes, way), cmp.Or(pending, way.Pending)
+		routes = append(routes, way)
+		pending = cmp.Or(pending, way.Pending)
 	}
 	return routes, "", pending
 }
@@ -308,7 +309,8 @@ func withinBudget(s state, routes []route.Route) plan.Decision {
 		}
 		unhealthy := conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionFalse) && !machines.Unreachable(machine) &&
 			!conditions.HasStatus(machine.Status.Conditions, clusterv1.UpdatingCondition, metav1.ConditionTrue)
-		if inplace.RecordOf(machine).Damaged || unhealthy && machine.Status.NodeRef.IsDefined() && !machines.RemediationRequested(machine) {
+		updateMayCure := unhealthy && machine.Status.NodeRef.IsDefined() && !machines.RemediationRequested(machine)
+		if inplace.RecordOf(machine).Damaged || updateMayCure {
 			return way.Begin(s.Now)
 		}
 	}

@@ -36,8 +36,8 @@ func isSurgeBetweenWindows(s state) bool {
 
 // unjoinedDeletes make the correction of a template take effect between windows: Machines that have not joined run no Pods.
 func unjoinedDeletes(s state) (deletes []plan.Action) {
-	if !s.Gate.Closed || !s.creationDisabled || s.onDelete || s.Deployment == nil || keepsTemplate(s) ||
-		machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template) {
+	rolloutAwaitsWindow := s.Gate.Closed && s.creationDisabled && !s.onDelete && s.Deployment != nil
+	if !rolloutAwaitsWindow || keepsTemplate(s) || machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template) {
 		return nil
 	}
 	if ptr.Deref(s.Deployment.Spec.Paused, false) || s.SuccessorTemplateErr != "" || preflight(withDeploymentTemplate(s.Snapshot)) != nil {

@@ -37,7 +37,8 @@ func stageAhead(s Snapshot) plan.Decision {
 		staging.Ended = true
 		return act(inplace.WriteStaging(s.Machine, staging, "its node has the programs"))
 	case s.LastFailure.Of(send):
-		staging.Ended, staging.Problem = true, records.Short(s.LastFailure.Message)
+		staging.Ended = true
+		staging.Problem = records.Short(s.LastFailure.Message)
 		return act(inplace.WriteStaging(s.Machine, staging, "it gets the programs at its turn"), remove)
 	}
 	return act(send)

@@ -117,8 +117,9 @@ func (p *planner) requestSnapshot() []plan.Action {
 	record, hasPolicy := snapshots.RecordOf(p.Cluster)
 	requested, _ := time.Parse(time.RFC3339Nano, snapshots.RequestOf(p.Cluster)) // other texts count as old
 	for _, t := range slices.Backward(p.tasks) {
-		if hasPolicy && t.Step.Ended() && (t.Switched || !t.Stopped.IsZero() && record.Saved.Time.After(lifecycle.Created(t).Time)) &&
-			t.Since.After(record.Saved.Time) && t.Since.After(requested) {
+		savedDuringStop := !t.Stopped.IsZero() && record.Saved.Time.After(lifecycle.Created(t).Time)
+		outdatesSnapshot := t.Step.Ended() && (t.Switched || savedDuringStop) && t.Since.After(record.Saved.Time)
+		if hasPolicy && outdatesSnapshot && t.Since.After(requested) {
 			return []plan.Action{inplace.Swap(kind, p.Cluster, etcdv1.SnapshotRequestAnnotation, t.Since.Format(time.RFC3339Nano), "a volume has changed")}
 		}
 	}

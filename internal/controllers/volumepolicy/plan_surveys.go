@@ -36,11 +36,16 @@ func (p *planner) survey() []plan.Action {
 	run := volumetasks.Run{Owner: plan.RefTo(kind, p.Cluster), Verb: volumetasks.Survey, Spec: spec}
 	for _, c := range p.claims {
 		if p.Policy.MoveWithRollouts && reachable(c) {
-			run.Machines, run.Inputs = slices.Compact(append(run.Machines, c.machine.Name)), run.Inputs+c.volume
+			run.Machines = slices.Compact(append(run.Machines, c.machine.Name))
+			run.Inputs = run.Inputs + c.volume
 		}
 	}
-	if run.Inputs == "" || p.Survey.Running || slices.ContainsFunc(p.tasks, func(t task) bool { return t.Step != volumetasks.Checking && !t.Step.Ended() }) ||
-		p.Survey.Inputs == run.Inputs && !p.due(p.Survey.Ended.Add(min(max(200*p.Survey.Took, 2*time.Minute), time.Hour))) {
+	isAtWork := func(t task) bool { return t.Step != volumetasks.Checking && !t.Step.Ended() }
+	if run.Inputs == "" || p.Survey.Running || slices.ContainsFunc(p.tasks, isAtWork) {
+		return nil
+	}
+	pause := min(max(200*p.Survey.Took, 2*time.Minute), time.Hour)
+	if p.Survey.Inputs == run.Inputs && !p.due(p.Survey.Ended.Add(pause)) {
 		return nil
 	}
 	return []plan.Action{plan.Operate{System: volumetasks.System, Operation: run, Reason: "plans name the sizes", NoEvent: true}}
@@ -56,7 +61,8 @@ func (s *state) nextSearch() volumetasks.Run {
 			continue
 		}
 		if !slices.Contains(run.Machines, c.machine.Name) {
-			run.Machines, run.Inputs = append(run.Machines, c.machine.Name), fmt.Sprint(run.Inputs, " ", c.machine.Name, " ", bootOf(c.machine))
+			run.Machines = append(run.Machines, c.machine.Name)
+			run.Inputs = fmt.Sprint(run.Inputs, " ", c.machine.Name, " ", bootOf(c.machine))
 		}
 		if !c.switched.IsZero() {
 			run.Inputs += fmt.Sprint(" ", c.switched.Unix())
@@ -79,7 +85,9 @@ func bootOf(machine *clusterv1.Machine) (text string) {
 // searchFolders needs no policy.
 func (p *planner) searchFolders() []plan.Action {
 	run := p.nextSearch()
-	if len(run.Machines) == 0 || p.ConnectedSince.IsZero() || p.Search.Running || p.Search.Inputs == run.Inputs && !p.due(p.Search.Ended.Add(p.searchPause())) {
+	canSearch := len(run.Machines) > 0 && !p.ConnectedSince.IsZero() && !p.Search.Running
+	repeats := p.Search.Inputs == run.Inputs
+	if !canSearch || repeats && !p.due(p.Search.Ended.Add(p.searchPause())) {
 		return nil
 	}
 	return []plan.Action{plan.Operate{System: volumetasks.System, Operation: run, Reason: "a disk may be missing", NoEvent: true}}

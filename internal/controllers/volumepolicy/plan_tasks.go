@@ -35,8 +35,12 @@ func (p *planner) createTask(action storagev1.Action) []plan.Action {
 	open := slices.DeleteFunc(slices.Clone(p.tasks), func(t task) bool { return t.Spec.Action != action || t.Step.Ended() })
 	// The claim that has waited longest is first, in case the schedule is too tight for all.
 	for _, c := range slices.SortedStableFunc(slices.Values(p.claims), p.compareTurns) {
-		if c.volume == "" || !p.wanted(c, action) || slices.ContainsFunc(open, func(t task) bool { return t.covers(c.name) }) || !p.mayRetry(c, action) ||
-			p.stopsPods(c, action) && !p.mayStopMore() {
+		coversClaim := func(t task) bool { return t.covers(c.name) }
+		needsTask := c.volume != "" && p.wanted(c, action) && !slices.ContainsFunc(open, coversClaim)
+		if !needsTask || !p.mayRetry(c, action) {
+			continue
+		}
+		if p.stopsPods(c, action) && !p.mayStopMore() {
 			continue
 		}
 		next := volumetasks.New(p.Cluster, volumetasks.ByPolicy, storagev1.VolumeTaskSpec{Claim: c.name, Action: action})
@@ -87,8 +91,9 @@ func (p *planner) deleteTasks() (actions []plan.Action) {
 		if stopped := t.stoppedPods(); t.DeletionTimestamp != nil || stopped != nil && stopped.Reason == storagev1.PodsNotReadyReason {
 			continue
 		}
-		if t.byPolicy() && t.Step == volumetasks.Checking && !needed ||
-			t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime)) && !p.delaysRetry(t) {
+		obsolete := t.byPolicy() && t.Step == volumetasks.Checking && !needed
+		expired := t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime))
+		if obsolete || expired && !p.delaysRetry(t) {
 			actions = append(actions, plan.Delete{
 				Ref: plan.RefTo(volumetasks.TaskKind, t), ResourceVersion: t.ResourceVersion, Takes: plan.Nothing, Reason: "it has no work left", NoEvent: true,
 			})

@@ -122,8 +122,9 @@ func (s *state) updateNote(c *claim) {
 	}
 	for _, t := range s.tasks {
 		for _, v := range t.Volumes {
-			if t.Spec.Action == storagev1.Backup && t.Step == volumetasks.Succeeded && v.Backup != "" && v.Old.Name == c.note.Volume &&
-				(t.Saved.After(c.note.Saved) || c.note.Saved.After(s.Now)) {
+			savedVolume := t.Spec.Action == storagev1.Backup && t.Step == volumetasks.Succeeded && v.Backup != "" && v.Old.Name == c.note.Volume
+			noteIsOutdated := t.Saved.After(c.note.Saved) || c.note.Saved.After(s.Now)
+			if savedVolume && noteIsOutdated {
 				c.note.Backup, c.note.Saved = fmt.Sprintf("%.8s", v.Backup), t.Saved
 			}
 		}

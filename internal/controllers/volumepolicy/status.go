@@ -65,7 +65,11 @@ func (p *planner) blockedTask() string {
 	})
 	for _, t := range p.tasks {
 		changes := t.Spec.Action == storagev1.Move || t.Spec.Action == storagev1.Restore
-		if t.Status.Blocked && (t.Step != volumetasks.Checking || changes && !joining && p.due(lifecycle.Created(t).Add(30*time.Second))) {
+		if !t.Status.Blocked {
+			continue
+		}
+		begun := t.Step != volumetasks.Checking
+		if begun || changes && !joining && p.due(lifecycle.Created(t).Add(30*time.Second)) {
 			return t.describe("is blocked", t.Status.Message)
 		}
 	}
@@ -116,7 +120,8 @@ func (p *planner) backupProblem() (first string) {
 	}
 	var others []string
 	for _, c := range p.claims {
-		if problem := p.problemOf(c); first == "" {
+		problem := p.problemOf(c)
+		if first == "" {
 			first = problem
 		} else if problem != "" && problem != first {
 			others = append(others, c.name)

@@ -133,19 +133,22 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 		list(quotas, namespace)
 		w.Quotas, err = quotas.Items, cmp.Or(err, readNeeds(ctx, from, known.returning(), &w))
 	}
-	if found := (&corev1.Namespace{}); err == nil && known.stopsPods() {
+	if err == nil && known.stopsPods() {
+		found := &corev1.Namespace{}
 		if err = from.Get(ctx, engine.Key{Name: string(namespace)}, found); err == nil {
 			w.Namespace = found
 		}
 		err = client.IgnoreNotFound(err)
 	}
-	if kept := (&corev1.Secret{}); err == nil && !known.record.Stopped.IsZero() {
+	if err == nil && !known.record.Stopped.IsZero() {
+		kept := &corev1.Secret{}
 		if err = from.Get(ctx, known.keptName(), kept); err == nil {
 			w.Kept = kept
 		}
 		err = client.IgnoreNotFound(err)
 	}
-	if holds := (&corev1.PodList{}); !known.record.Held.IsZero() {
+	if !known.record.Held.IsZero() {
+		holds := &corev1.PodList{}
 		list(holds, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels{volumetasks.HoldLabel: known.id})
 		w.Holds = holds.Items
 	}

@@ -121,7 +121,8 @@ func (s *state) advance(step volumetasks.Step) *plan.Decision {
 }
 
 func (s *state) fail(format string, values ...any) *plan.Decision {
-	s.record.Problem, s.record.Ready = records.Short(fmt.Sprintf(format, values...)), time.Time{}
+	s.record.Problem = records.Short(fmt.Sprintf(format, values...))
+	s.record.Ready = time.Time{}
 	return s.advance(volumetasks.Reverting)
 }
 

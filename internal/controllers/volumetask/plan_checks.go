@@ -93,7 +93,9 @@ func (s *state) companion() *corev1.PersistentVolumeClaim {
 	for _, pod := range s.users {
 		for _, name := range volumes.ClaimNames(pod) {
 			claim := named(s.live.Claims, name)
-			if s.covers(name) || s.localVolume(claim) == nil || volumes.HostOf(s.localVolume(claim)) != s.record.Source.Host || isEphemeral(claim) {
+			volume := s.localVolume(claim)
+			onSourceHost := volume != nil && volumes.HostOf(volume) == s.record.Source.Host
+			if s.covers(name) || !onSourceHost || isEphemeral(claim) {
 				continue
 			}
 			if s.isBackup() && volumetasks.RuleFor(s.Policy.Spec.Backups, claim.Namespace+"/"+name).Skip {
@@ -201,7 +203,8 @@ func (s *state) begin(prepared volumetasks.Result) *plan.Decision {
 	if s.isRestore() {
 		s.adopt(prepared)
 	}
-	s.record.Pods, s.record.Warning = s.podsToReturn(), cmp.Or(s.record.Warning, s.oneWayWarning(), s.barePodWarning())
+	s.record.Pods = s.podsToReturn()
+	s.record.Warning = cmp.Or(s.record.Warning, s.oneWayWarning(), s.barePodWarning())
 	return s.advance(volumetasks.Copying)
 }
 
@@ -258,8 +261,9 @@ func (s *state) lastPass() (run volumetasks.Run, problem string) {
 func (s *state) mounting(pod *corev1.Pod) string {
 	for _, container := range pod.Spec.Containers {
 		for _, volume := range pod.Spec.Volumes {
-			if claim := volume.PersistentVolumeClaim; claim != nil && s.covers(claim.ClaimName) &&
-				slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume.Name }) {
+			claim := volume.PersistentVolumeClaim
+			mountsVolume := func(mount corev1.VolumeMount) bool { return mount.Name == volume.Name }
+			if claim != nil && s.covers(claim.ClaimName) && slices.ContainsFunc(container.VolumeMounts, mountsVolume) {
 				return container.Name
 			}
 		}

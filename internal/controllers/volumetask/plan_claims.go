@@ -77,7 +77,8 @@ func (s *state) deleteNewClaims() *plan.Decision {
 	var actions []plan.Action
 	for _, v := range s.record.Volumes {
 		claim := s.liveClaim(v)
-		if v.Old.Spec.ClaimRef.UID == "" && claim != nil && claim.DeletionTimestamp == nil && claim.Spec.VolumeName == v.Old.Name && s.liveVolume(v) == nil {
+		createdByTask := v.Old.Spec.ClaimRef.UID == "" && claim != nil && claim.Spec.VolumeName == v.Old.Name
+		if createdByTask && claim.DeletionTimestamp == nil && s.liveVolume(v) == nil {
 			actions = append(actions, plan.Delete{Ref: s.ref(claimKind, claim), Takes: plan.Nothing, Reason: "it would wait for the volume of a failed restore"})
 		}
 	}

@@ -49,7 +49,8 @@ func (s *state) setCordon(cordoned bool, reason string) *plan.Decision {
 	}
 	_, before := s.borrowedCordon()
 	patch := inplace.Swap(nodeKind, node, volumetasks.CordonAnnotation, fmt.Sprint(s.id, " ", before), reason)
-	patch.Ref, patch.Operations = s.ref(nodeKind, node), append(patch.Operations, plan.PatchOperation{Op: "add", Path: "/spec/unschedulable", Value: cordoned})
+	patch.Ref = s.ref(nodeKind, node)
+	patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "add", Path: "/spec/unschedulable", Value: cordoned})
 	return s.act("", patch)
 }
 

@@ -194,11 +194,13 @@ func (s *state) revert() *plan.Decision {
 	}
 	owner, cordoned := s.borrowedCordon()
 	lifted := owner == s.id && cordoned
-	if lifted && !s.record.Switched && s.age() > time.Minute/2 && s.isReady(s.record.Source.Node) && slices.ContainsFunc(s.users, s.terminates) {
+	returnsToSource := lifted && !s.record.Switched && s.isReady(s.record.Source.Node)
+	if returnsToSource && s.age() > time.Minute/2 && slices.ContainsFunc(s.users, s.terminates) {
 		return s.advance(volumetasks.Reverting) // the time for the scheduler begins with the end of the old Pods
 	}
-	if waiting := s.resume(oldCopy); waiting != nil && !s.record.Stopped.IsZero() &&
-		(len(waiting.Actions) > 0 || s.age() < startTimeout && s.isReady(s.record.Source.Node)) {
+	waiting := s.resume(oldCopy)
+	podsMayStillStart := s.age() < startTimeout && s.isReady(s.record.Source.Node)
+	if waiting != nil && !s.record.Stopped.IsZero() && (len(waiting.Actions) > 0 || podsMayStillStart) {
 		return waiting
 	}
 	// The cordon returns when the Pods have.

@@ -126,7 +126,8 @@ func (s *state) createHold(number int) *plan.Decision {
 		}
 	}
 	// The scheduler would preempt a hold with a lower priority.
-	if priority := func(p *corev1.Pod) int32 { return ptr.Deref(p.Spec.Priority, 0) }; len(s.users) > 0 {
+	if len(s.users) > 0 {
+		priority := func(p *corev1.Pod) int32 { return ptr.Deref(p.Spec.Priority, 0) }
 		highest := slices.MaxFunc(s.users, func(a, b *corev1.Pod) int { return cmp.Compare(priority(a), priority(b)) })
 		pod.Spec.PriorityClassName = highest.Spec.PriorityClassName
 	}
@@ -158,7 +159,12 @@ func (s *state) heldPods() *metav1.LabelSelector {
 // intruder returns a Pod of the claims that has got a Node in spite of the hold; nil if there is none.
 func (s *state) intruder() *corev1.Pod {
 	for i := range s.live.Pods {
-		if pod := &s.live.Pods[i]; s.uses(pod) && isPlaced(pod) && (!hasEnded(pod) || pod.DeletionTimestamp == nil && s.followsHold(pod)) {
+		pod := &s.live.Pods[i]
+		if !s.uses(pod) || !isPlaced(pod) {
+			continue
+		}
+		createdDuringHold := pod.DeletionTimestamp == nil && s.followsHold(pod)
+		if !hasEnded(pod) || createdDuringHold {
 			return pod
 		}
 	}

@@ -58,8 +58,12 @@ func (s *state) stopPods(pods []*corev1.Pod, givenUp bool) *plan.Decision {
 func (s *state) readyPods(node string) (ready []*corev1.Pod) {
 	for i := range s.live.Pods {
 		pod := &s.live.Pods[i]
-		if s.uses(pod) && cmp.Or(node, pod.Spec.NodeName) == pod.Spec.NodeName && (s.record.Hold == 0 || !isBatch(pod)) &&
-			(serves(pod) && s.isReady(pod.Spec.NodeName) || completedAfter(pod, s.record.Stopped)) {
+		onNode := node == "" || node == pod.Spec.NodeName
+		counts := s.record.Hold == 0 || !isBatch(pod)
+		if !s.uses(pod) || !onNode || !counts {
+			continue
+		}
+		if serves(pod) && s.isReady(pod.Spec.NodeName) || completedAfter(pod, s.record.Stopped) {
 			ready = append(ready, pod)
 		}
 	}

@@ -111,7 +111,9 @@ func (s *state) leaveOldFolders() *plan.Decision {
 func (s *state) awaitSiblings() *plan.Decision {
 	for _, id := range slices.Sorted(maps.Keys(s.Others)) {
 		other := s.Others[id]
-		if !s.isRestore() || !other.Restores || other.Switched || other.Blocked || !other.Begun && id > s.id {
+		approachesSwitch := other.Restores && !other.Switched && !other.Blocked
+		queuedBehind := !other.Begun && id > s.id
+		if !s.isRestore() || !approachesSwitch || queuedBehind {
 			continue
 		}
 		if slices.ContainsFunc(s.users, func(pod *corev1.Pod) bool {

@@ -32,8 +32,9 @@ func isBatch(pod *corev1.Pod) bool {
 // runningJob returns nil unless such a Pod is at work. In a restore, one that has not started may be waiting for the data.
 func (s *state) runningJob() *corev1.Pod {
 	for _, pod := range s.users {
-		if isBatch(pod) && isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName) &&
-			(!s.isRestore() || hasBegun(pod)) {
+		onReadyNode := isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName)
+		mayAwaitData := s.isRestore() && !hasBegun(pod)
+		if isBatch(pod) && onReadyNode && !mayAwaitData {
 			return pod
 		}
 	}
@@ -69,7 +70,10 @@ func successorOf(pod *corev1.Pod) *corev1.Pod {
 	next := &corev1.Pod{Spec: pod.Spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: pod.Namespace, Name: pod.Name, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
 	}}
-	next.APIVersion, next.Kind, next.Spec.NodeName, next.Spec.EphemeralContainers = "v1", podKind.Kind, "", nil
+	next.APIVersion = "v1"
+	next.Kind = podKind.Kind
+	next.Spec.NodeName = ""
+	next.Spec.EphemeralContainers = nil
 	return next
 }
 

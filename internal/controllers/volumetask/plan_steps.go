@@ -90,7 +90,8 @@ func (s *state) copy() *plan.Decision {
 	case s.waitsForTurn():
 		return s.wait("waiting for the stops of other applications to end")
 	}
-	s.record.Pods, s.record.Stopped = max(s.podsToReturn(), min(s.record.Pods, len(slices.DeleteFunc(slices.Clone(s.users), isBatch)))), s.now()
+	s.record.Pods = max(s.podsToReturn(), min(s.record.Pods, len(slices.DeleteFunc(slices.Clone(s.users), isBatch))))
+	s.record.Stopped = s.now()
 	if s.isReady(s.record.Source.Node) {
 		s.record.Hold, s.record.Held = 1, s.now()
 	}
@@ -106,7 +107,8 @@ func (s *state) runAlone() *plan.Decision {
 	if running := s.await(volumetasks.Run{Verb: verb}, plan.Nothing, doing); running != nil {
 		return running
 	}
-	s.record.Figures, s.record.Problem = s.Job.Figures, records.Short(cmp.Or(s.Job.Err, s.Job.Warning))
+	s.record.Figures = s.Job.Figures
+	s.record.Problem = records.Short(cmp.Or(s.Job.Err, s.Job.Warning))
 	if s.Job.Err != "" {
 		return s.end(volumetasks.Failed)
 	}

@@ -35,8 +35,9 @@ func (s *state) candidates() (list []*clusterv1.Machine) {
 	wanted := cmp.Or(s.record.Target.Machine, s.spec.ToMachine)
 	for i := range s.Machines {
 		machine := &s.Machines[i]
-		if wanted == machine.Name || wanted != "" && wanted == machine.Status.NodeRef.Name ||
-			wanted == "" && (s.isRestore() || machine.Name != s.record.Source.Machine) {
+		isWanted := wanted == machine.Name || wanted != "" && wanted == machine.Status.NodeRef.Name
+		mayBeChosen := wanted == "" && (s.isRestore() || machine.Name != s.record.Source.Machine)
+		if isWanted || mayBeChosen {
 			list = append(list, machine)
 		}
 	}
@@ -53,7 +54,8 @@ func (s *state) candidates() (list []*clusterv1.Machine) {
 
 // possibleNodes returns the Nodes whose Pods targets needs.
 func (s *state) possibleNodes() (names []string) {
-	if !s.switches() || s.refusal != "" || s.record.Step != volumetasks.Checking && (s.record.Step != volumetasks.Copying || s.Job.Running) {
+	checksTargets := s.record.Step == volumetasks.Checking || s.record.Step == volumetasks.Copying && !s.Job.Running
+	if !s.switches() || s.refusal != "" || !checksTargets {
 		return nil
 	}
 	for _, machine := range s.candidates() {
@@ -143,10 +145,11 @@ func (s *state) meetsAffinities(node *corev1.Node, pod *corev1.Pod) bool {
 	find := func(term corev1.PodAffinityTerm) (near, anywhere bool) {
 		for i := range s.live.Pods {
 			other := &s.live.Pods[i]
-			if !hasEnded(other) && !s.uses(other) && selects(term.LabelSelector, other) &&
-				(len(term.Namespaces) == 0 || slices.Contains(term.Namespaces, pod.Namespace)) {
+			coversNamespace := len(term.Namespaces) == 0 || slices.Contains(term.Namespaces, pod.Namespace)
+			if coversNamespace && !hasEnded(other) && !s.uses(other) && selects(term.LabelSelector, other) {
 				there, domain := named(s.live.Nodes, other.Spec.NodeName), node.Labels[term.TopologyKey]
-				near, anywhere = near || there != nil && domain != "" && there.Labels[term.TopologyKey] == domain, true
+				near = near || there != nil && domain != "" && there.Labels[term.TopologyKey] == domain
+				anywhere = true
 			}
 		}
 		return near, anywhere

@@ -51,7 +51,8 @@ func (s *state) place(of side) volumetasks.Place {
 func (s *state) describe(volume *corev1.PersistentVolume) (v volumetasks.Volume) {
 	v.Old.Spec = *volume.Spec.DeepCopy()
 	v.Old.ObjectMeta = metav1.ObjectMeta{Name: volume.Name, UID: volume.UID, Labels: volume.Labels, Annotations: volume.Annotations}
-	if claim := volume.Spec.ClaimRef; s.switches() {
+	if s.switches() {
+		claim := volume.Spec.ClaimRef
 		v.Folder = fmt.Sprintf("%s/pvc-%s-%d_%s_%.100s", volumes.Folder, s.id, len(s.record.Volumes), claim.Namespace, claim.Name)
 	}
 	return v
@@ -73,8 +74,10 @@ func (s *state) firstVolume(name string, claim *corev1.PersistentVolumeClaim) vo
 			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
 		},
 	}
-	if spec := &volume.Spec; claim != nil {
-		spec.ClaimRef.UID, spec.StorageClassName = claim.UID, ptr.Deref(claim.Spec.StorageClassName, "")
+	if claim != nil {
+		spec := &volume.Spec
+		spec.ClaimRef.UID = claim.UID
+		spec.StorageClassName = ptr.Deref(claim.Spec.StorageClassName, "")
 		spec.Capacity, spec.AccessModes = claim.Spec.Resources.Requests, claim.Spec.AccessModes
 		volume.Name = cmp.Or(claim.Spec.VolumeName, volume.Name) // a Lost claim waits for this name
 	}
@@ -87,7 +90,9 @@ func (s *state) manifest(v volumetasks.Volume, of side) *corev1.PersistentVolume
 		return nil
 	}
 	volume := v.Old.DeepCopy()
-	volume.APIVersion, volume.Kind, volume.UID = "v1", volumeKind.Kind, ""
+	volume.APIVersion = "v1"
+	volume.Kind = volumeKind.Kind
+	volume.UID = ""
 	if of == newCopy {
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, selectedNode, s.record.Target.Node)
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, volumes.SwitchedAnnotation, s.record.Since.Format(time.RFC3339))
@@ -131,7 +136,9 @@ func (s *state) keepCopies() *plan.Decision {
 			}
 			original, _ := json.Marshal(s.manifest(v, oldCopy)) // it was JSON before
 			metav1.SetMetaDataAnnotation(&keeper.ObjectMeta, volumes.CopyAnnotation, string(original))
-			keeper.Name, keeper.Labels, keeper.Spec.PersistentVolumeReclaimPolicy = s.keeperName(v, of), nil, corev1.PersistentVolumeReclaimRetain
+			keeper.Name = s.keeperName(v, of)
+			keeper.Labels = nil
+			keeper.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
 			keeper.Spec.ClaimRef.UID = types.UID(s.id) // no claim has it, so Kubernetes binds none
 			actions = append(actions, plan.Create{Object: plan.Intent(volumeKind, keeper), Cluster: s.clusterKey(), Reason: "it holds the Machine of a copy"})
 		}
@@ -215,7 +222,8 @@ func (s *state) removeCopies(of side) *plan.Decision {
 			if !losses.Allowed(patch.Takes) {
 				loss = patch.Takes
 			}
-			drop, handOver = append(drop, s.detach(keeper, "its folder is removed")...), append(handOver, patch)
+			drop = append(drop, s.detach(keeper, "its folder is removed")...)
+			handOver = append(handOver, patch)
 		}
 	}
 	if len(drop) > 0 && s.record.Switched && s.Job.Verb != verb {

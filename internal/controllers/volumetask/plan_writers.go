@@ -57,7 +57,8 @@ func (s *state) awaitOldWriter() *plan.Decision {
 	detached := s.record.Hold == 0 && s.isReady(s.record.Source.Node) &&
 		slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool { return s.liveVolume(v) == nil })
 	for _, pod := range s.users {
-		if (holds || detached) && s.terminates(pod) && getsEarlySuccessor(pod) && (s.isReady(pod.Spec.NodeName) || s.age() < startTimeout) {
+		successorIsHeld := (holds || detached) && s.terminates(pod) && getsEarlySuccessor(pod)
+		if successorIsHeld && (s.isReady(pod.Spec.NodeName) || s.age() < startTimeout) {
 			return s.wait("waiting for the end of Pod %s, so that its successor does not write beside it", pod.Name)
 		}
 	}

@@ -127,7 +127,12 @@ func (s *state) liveVolume(v volumetasks.Volume) *corev1.PersistentVolume {
 func (s *state) liveClaim(v volumetasks.Volume) *corev1.PersistentVolumeClaim {
 	ref := v.Old.Spec.ClaimRef
 	claim := named(s.live.Claims, ref.Name)
-	if claim == nil || ref.UID != "" && claim.UID != ref.UID || claim.Spec.VolumeName != v.Old.Name && (ref.UID == "" || claim.Spec.VolumeName != "") {
+	if claim == nil {
+		return nil
+	}
+	recreated := ref.UID != "" && claim.UID != ref.UID
+	awaitsVolume := ref.UID != "" && claim.Spec.VolumeName == ""
+	if recreated || claim.Spec.VolumeName != v.Old.Name && !awaitsVolume {
 		return nil
 	}
 	return claim
@@ -169,8 +174,9 @@ func (s *state) rival(place volumetasks.Place) string {
 		}
 	}
 	for i := range s.Machines {
-		if other := s.placeOf(&s.Machines[i]); other.Host == place.Host && other.Node != place.Node && other.Node != "" && place.Node != "" &&
-			!machines.Deleting(&s.Machines[i]) {
+		other := s.placeOf(&s.Machines[i])
+		isOtherNode := other.Node != place.Node && other.Node != "" && place.Node != ""
+		if other.Host == place.Host && isOtherNode && !machines.Deleting(&s.Machines[i]) {
 			return other.Node
 		}
 	}

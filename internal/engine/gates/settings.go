@@ -34,8 +34,12 @@ func SettingsInput(ofCluster func(context.Context, engine.Reader, client.Object)
 // change both the strategy and the machines.
 func ForRollout(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster, owner client.Object) (windows.Gate, error) {
 	gate, err := Read(ctx, reader, cluster)
+	if err != nil || gate.Closed || cluster == nil {
+		return gate, err
+	}
 	// A rotation of authorities replaces the Machines with any strategy, and may be urgent.
-	if err != nil || gate.Closed || cluster == nil || settings.IsNew(cluster) || !rotationDeadline(cluster).IsZero() {
+	rotatesCAs := !rotationDeadline(cluster).IsZero()
+	if settings.IsNew(cluster) || rotatesCAs {
 		return gate, err
 	}
 	all, err := Settings(ctx, reader, cluster.Namespace)

@@ -94,7 +94,9 @@ func Decide(c LimitInput) Decision {
 	}
 	// One cluster may be most of the fleet, and its own limit must be usable.
 	all := max(limit(fleetLimitBase+fleetLimitPerMachine*c.FleetDesired, scale), own)
-	if (c.Planned.Surplus > 0 && c.FleetRecent.Surplus+c.Planned.Surplus > all) || (c.Planned.Missing > 0 && c.FleetRecent.Missing+c.Planned.Missing > all) {
+	tooManySurplus := c.Planned.Surplus > 0 && c.FleetRecent.Surplus+c.Planned.Surplus > all
+	tooManyMissing := c.Planned.Missing > 0 && c.FleetRecent.Missing+c.Planned.Missing > all
+	if tooManySurplus || tooManyMissing {
 		return Decision{FleetHeldReason, fmt.Sprintf("the controllers would replace too many objects of kind %s in all clusters together within %s. "+
 			"Check for a common cause, such as a controller, a health check or a template%s. For all clusters, start the controllers with --runaway-limit=3",
 			c.Kind, minutes(Window), c.nextStep(note))}

@@ -95,9 +95,11 @@ func (m *Manager) NeedLeaderElection() bool { return false }
 // Start owns shards until the context ends, and then releases them.
 func (m *Manager) Start(ctx context.Context) error {
 	defer m.shutDown(context.WithoutCancel(ctx))
-	if err := m.checkFence(ctx); ctx.Err() != nil {
+	err := m.checkFence(ctx)
+	if ctx.Err() != nil {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	ticker := time.NewTicker(retryPeriod)

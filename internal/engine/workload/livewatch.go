@@ -40,7 +40,8 @@ func newLiveWatch(transport http.RoundTripper, t timing) *liveWatch {
 
 func (w *liveWatch) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := w.next.RoundTrip(request)
-	if err == nil && w.pings && response.ProtoMajor == 2 && response.StatusCode == http.StatusOK && request.URL.Query().Has("watch") {
+	getsPings := err == nil && w.pings && response.ProtoMajor == 2
+	if getsPings && response.StatusCode == http.StatusOK && request.URL.Query().Has("watch") {
 		w.open.Add(1)
 		response.Body = &watchBody{ReadCloser: response.Body, watch: w}
 	}

@@ -60,7 +60,9 @@ func (c *connection) awaitProbe(ctx context.Context, link *link, failed bool) (s
 		if ended == nil {
 			ended = link.watch.live()
 		}
-		if failed || ended == nil || max(waited, time.Since(start)) >= t.settledProbeInterval || !c.connections.settled(ctx, c.cluster) {
+		overdue := max(waited, time.Since(start)) >= t.settledProbeInterval
+		mayPostpone := !failed && ended != nil && !overdue && c.connections.settled(ctx, c.cluster)
+		if !mayPostpone {
 			return false, nil
 		}
 	}

@@ -192,7 +192,8 @@ func writeFileScript(s WriteFile) string {
 	fmt.Fprintf(&out, "file=%s\nif [ -L \"$file\" ]; then file=\"$(readlink -f \"$file\")\"; fi\nif [ -d \"$file\" ]; then echo \"slipway: $file is a directory\" >&2; exit 1; fi\nmkdir -p \"$(dirname \"$file\")\"\n", shell.Literal(s.Path))
 	// As in cloud-init, a change of the owner follows that of the mode, and removes the bits setuid and setgid.
 	protect := fmt.Sprintf("chmod %04o \"%%[1]s\"", s.Mode)
-	if owner := cmp.Or(s.Owner, "root:root"); s.Owner != "" || s.Append || s.Mode&0o6000 != 0 {
+	if s.Owner != "" || s.Append || s.Mode&0o6000 != 0 {
+		owner := cmp.Or(s.Owner, "root:root")
 		protect += "; chown " + strings.ReplaceAll(shell.Literal(owner), "%", "%%") + " \"%[1]s\""
 	}
 	if s.Append {

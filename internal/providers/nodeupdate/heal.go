@@ -91,8 +91,9 @@ func (h *Healer) Operate(ctx context.Context, operation plan.Operation) error {
 func (h *Healer) run(ctx context.Context, on target, operation healing.Operation) error {
 	cluster, record := &clusterv1.Cluster{}, healing.RecordOf(on.machine)
 	err := h.Nodes.Objects.Get(ctx, client.ObjectKey{Namespace: on.machine.Namespace, Name: on.machine.Spec.ClusterName}, cluster)
-	if paused, _ := lifecycle.Paused(cluster, on.machine); paused || restore.InProgress(cluster) || machines.Deleting(on.machine) ||
-		record.ID != operation.ID || record.Step != operation.Step {
+	paused, _ := lifecycle.Paused(cluster, on.machine)
+	superseded := record.ID != operation.ID || record.Step != operation.Step
+	if paused || restore.InProgress(cluster) || machines.Deleting(on.machine) || superseded {
 		return fmt.Errorf("Machine %s or its Cluster has changed meanwhile", on.machine.Name)
 	}
 	if err == nil && operation.On.UID != operation.Machine.UID {

@@ -89,7 +89,8 @@ func (o Operator) readInput(ctx context.Context, machine *clusterv1.Machine, pre
 		secret := &corev1.Secret{}
 		err := o.Objects.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: key.Name}, secret)
 		// Rendering reports missing files, but would take a cluster without this Secret for one without encryption.
-		if client.IgnoreNotFound(err) != nil || err != nil && in.Step != bootstrap.JoinWorker && key == bootstrap.DefaultsKey(cluster.Name) {
+		required := in.Step != bootstrap.JoinWorker && key == bootstrap.DefaultsKey(cluster.Name)
+		if client.IgnoreNotFound(err) != nil || err != nil && required {
 			return in, err
 		}
 		if content, found := secret.Data[key.Key]; found {

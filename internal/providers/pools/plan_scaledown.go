@@ -80,7 +80,8 @@ func firstToDelete(s state, candidates []*host, count int) []*host {
 	byMachine := map[*clusterv1.Machine]*host{}
 	for _, h := range candidates {
 		if h.machine != nil {
-			list, byMachine[h.machine] = append(list, h.machine), h
+			list = append(list, h.machine)
+			byMachine[h.machine] = h
 		}
 	}
 	for _, machine := range machines.DeletionOrder(list, clusterv1.NewestMachineSetDeletionOrder, true) {
@@ -96,7 +97,8 @@ func firstToDelete(s state, candidates []*host, count int) []*host {
 			})
 		}
 		sizes[next.failureDomain()]--
-		chosen, ordered = append(chosen, next), slices.DeleteFunc(ordered, func(h *host) bool { return h == next })
+		chosen = append(chosen, next)
+		ordered = slices.DeleteFunc(ordered, func(h *host) bool { return h == next })
 	}
 	return chosen
 }

@@ -22,7 +22,9 @@ const maxInstances = 100
 
 func status(s state, outcome plan.Outcome) infrav1.MachinePoolStatus {
 	next := infrav1.MachinePoolStatus{ObservedGeneration: s.Pool.Generation, InfrastructureMachineKind: s.hostKind.Kind, Replicas: int32(len(providerIDs(s)))}
-	if ptr.Deref(s.Pool.Status.Initialization.Provisioned, false) || len(s.Pool.Spec.ProviderIDList) > 0 || s.inUse() && s.replicas == 0 {
+	wasProvisioned := ptr.Deref(s.Pool.Status.Initialization.Provisioned, false)
+	needsNoHosts := s.inUse() && s.replicas == 0
+	if wasProvisioned || len(s.Pool.Spec.ProviderIDList) > 0 || needsNoHosts {
 		next.Initialization.Provisioned, next.Ready = new(true), true
 	}
 	for _, h := range s.all[:min(len(s.all), maxInstances)] {

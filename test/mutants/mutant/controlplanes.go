@@ -58,8 +58,8 @@ var controlPlaneMutants = []Mutant{
 		Name: "joining-member-removed", Invariant: "a joining etcd member is kept", Step: "scales the control plane", Scenario: "control plane scale-up",
 		Description: "members without a Node are removed although they may be joining",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_etcd.go",
-		Old:         "member.Started() || machine.mayStillJoin && mayBelongTo(s, machine, member) {",
-		New:         "member.Started() {",
+		Old:         "belongs || machine.mayStillJoin && mayBelongTo(s, machine, member) {",
+		New:         "belongs {",
 	},
 	{
 		Name: "control-plane-surge", Invariant: "plans follow the plan rules", Step: "upgrades", Scenario: "two deleted control plane Machines",

@@ -97,8 +97,8 @@ var restoreMutants = []Mutant{
 		Scenario:    "a restore interrupts a drain",
 		Description: "a drain relies on a cordon from before the restore",
 		File:        "internal/controllers/machine/observe_node.go",
-		Old:         "if wasRestored(snapshot.Cluster) &&",
-		New:         "if false &&",
+		Old:         ":= wasRestored(snapshot.Cluster) &&",
+		New:         ":= false &&",
 	},
 	{
 		Name: "restore-without-heartbeats", Invariant: "enough Machines stay available",

@@ -17,7 +17,11 @@ import (
 // remembers such a refusal, so it costs one attempt per process.
 func (c *Client) startCreated(ctx context.Context, id string, endpoint netip.Addr, recreate func() (string, error)) error {
 	err := c.startAtOwnAddress(ctx, id, endpoint)
-	if err == nil || (!isPrivilegeDenied(err) && !errors.Is(err, errAddressTaken) && !isAddressInUse(err) && !isNotFound(err)) {
+	if err == nil {
+		return nil
+	}
+	recreatingHelps := isPrivilegeDenied(err) || errors.Is(err, errAddressTaken) || isAddressInUse(err) || isNotFound(err)
+	if !recreatingHelps {
 		return err
 	}
 	// If the container exists, its network was not found.

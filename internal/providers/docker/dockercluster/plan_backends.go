@@ -30,7 +30,8 @@ func desiredBackends(s state) []containers.Backend {
 	for _, container := range s.Containers.Value {
 		machine := findDockerMachine(s, container)
 		joined := machine != nil && conditions.HasStatus(machine.Status.Conditions, infrav1.BootstrapCompletedCondition, metav1.ConditionTrue)
-		if container.Role != containers.RoleControlPlane || !container.Exists || !container.Address.IsValid() || !joined && !container.Running() {
+		mayServe := container.Exists && container.Address.IsValid() && (joined || container.Running())
+		if container.Role != containers.RoleControlPlane || !mayServe {
 			continue
 		}
 		active := machine != nil && machine.DeletionTimestamp == nil && !slices.Contains(s.LeavingMachines, machine.Name)

@@ -73,7 +73,8 @@ func planClaim(s state) (decided plan.Decision, ready bool) {
 // findUnreachableMachine returns a machine of a moved cluster that has no container on this engine. A new load balancer would hide
 // that the cluster runs elsewhere.
 func findUnreachableMachine(s state) *infrav1.DockerMachine {
-	if s.OwnID == "" || !s.LoadBalancer.OK() || !s.Containers.OK() || s.ownsBalancer || hasContainers(s) {
+	engineIsObserved := s.LoadBalancer.OK() && s.Containers.OK()
+	if s.OwnID == "" || !engineIsObserved || s.ownsBalancer || hasContainers(s) {
 		return nil
 	}
 	var first *infrav1.DockerMachine

@@ -43,7 +43,8 @@ func newState(s Snapshot) state {
 	derived.endpoint = parseAddress(s.DockerCluster.Spec.ControlPlaneEndpoint.Host)
 	// After a restore from a backup, the UIDs differ but the endpoint still matches.
 	referenced := derived.endpoint.IsValid() && derived.endpoint == derived.balancer.Address
-	if s.DockerCluster.Spec.ControlPlaneEndpoint.Host == "" && (origin.IsProvisioned(s.Cluster) || mayAdopt(s)) && derived.balancer.Address.IsValid() {
+	lostEndpoint := s.DockerCluster.Spec.ControlPlaneEndpoint.Host == "" && (origin.IsProvisioned(s.Cluster) || mayAdopt(s))
+	if lostEndpoint && derived.balancer.Address.IsValid() {
 		// kubectl replace removes the endpoint together with the first UID of a moved object.
 		referenced = parseAddress(s.Cluster.Spec.ControlPlaneEndpoint.Host) == derived.balancer.Address
 	}

@@ -126,7 +126,8 @@ func dockerMachinesForMachine(ctx context.Context, reader engine.Reader, kinds c
 	if len(keys) > 0 && kinds == conversion.Dev && kinds.Reader(reader).Get(ctx, keys[0], &infrav1.DockerMachine{}) != nil {
 		return nil // it has another backend or does not exist yet
 	}
-	if len(keys) == 0 || !machines.IsControlPlane(machine) || !machine.Status.NodeRef.IsDefined() || machine.DeletionTimestamp != nil {
+	isServingControlPlane := machines.IsControlPlane(machine) && machine.Status.NodeRef.IsDefined() && machine.DeletionTimestamp == nil
+	if len(keys) == 0 || !isServingControlPlane {
 		return keys
 	}
 	list, err := listClusterMachines(ctx, reader, machine)

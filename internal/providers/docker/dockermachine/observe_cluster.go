@@ -147,8 +147,10 @@ func findAddonSource(kinds conversion.Kinds, list []clusterv1.Machine, machine *
 		other := &list[i]
 		at, err := version.ParseSemantic(other.Spec.Version)
 		ref := other.Spec.InfrastructureRef
-		if err != nil || other.Spec.Version == machine.Spec.Version || !machines.IsControlPlane(other) || other.DeletionTimestamp != nil ||
-			!other.Status.NodeRef.IsDefined() || ref.Kind != kind.Kind || ref.APIGroup != kind.Group {
+		hasOtherVersion := err == nil && other.Spec.Version != machine.Spec.Version
+		isServingControlPlane := machines.IsControlPlane(other) && other.DeletionTimestamp == nil && other.Status.NodeRef.IsDefined()
+		hasSameKind := ref.Kind == kind.Kind && ref.APIGroup == kind.Group
+		if !hasOtherVersion || !isServingControlPlane || !hasSameKind {
 			continue
 		}
 		if best == nil || newest.LessThan(at) || (!at.LessThan(newest) && other.Name < best.Name) {

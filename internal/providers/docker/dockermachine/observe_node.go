@@ -47,7 +47,8 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 	}
 
 	network, err := missingNetworkImage(ctx, docker, container, o.networkImage)
-	if repository, _, _ := strings.Cut(o.networkImage, ":"); err == nil && needsSeriesImages(snapshot) {
+	if err == nil && needsSeriesImages(snapshot) {
+		repository, _, _ := strings.Cut(o.networkImage, ":")
 		snapshot.PoliciesImage, err = missingNetworkImage(ctx, docker, container, repository+":"+addons.PoliciesTag)
 	}
 	snapshot.NetworkImage = plan.Observed(network, err, snapshot.Now)
@@ -109,7 +110,9 @@ func missingNetworkImage(ctx context.Context, docker *containers.Client, node co
 
 // preflight checks whether the container can be created.
 func preflight(ctx context.Context, docker *containers.Client, snapshot *Snapshot) {
-	if snapshot.Machine == nil || snapshot.Machine.DeletionTimestamp != nil || snapshot.Cluster == nil || snapshot.DockerMachine.Spec.ProviderID != "" {
+	hasLiveMachine := snapshot.Machine != nil && snapshot.Machine.DeletionTimestamp == nil
+	provisioned := snapshot.DockerMachine.Spec.ProviderID != ""
+	if !hasLiveMachine || snapshot.Cluster == nil || provisioned {
 		return
 	}
 	spec := machineSpec(*snapshot)

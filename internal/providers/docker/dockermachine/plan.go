@@ -99,7 +99,8 @@ func planDeletion(s state) plan.Decision {
 	// object.
 	ownerUID, left := s.container.OwnerUID, s.ownsContainer
 	if !s.container.Exists {
-		ownerUID, left = s.container.VolumeOwnerUID, s.container.VolumeExists && s.container.VolumeBelongsTo(s.uid, s.referenced)
+		ownerUID = s.container.VolumeOwnerUID
+		left = s.container.VolumeExists && s.container.VolumeBelongsTo(s.uid, s.referenced)
 	}
 	if left {
 		loss := losses.OfMachine(s.Cluster, s.Machine)

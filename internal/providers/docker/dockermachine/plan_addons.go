@@ -34,7 +34,8 @@ const maxCopyAttempts = 2
 // copyAddonImages copies the images that add-ons of another version need on this node.
 func copyAddonImages(s state) (decided plan.Decision, needed bool) {
 	source := s.AddonSource
-	if source == nil || !s.bootstrapped && (!source.MissingImages.OK() || (s.LastFailure != nil && s.LastFailure.Count >= maxCopyAttempts)) {
+	keepsFailing := s.LastFailure != nil && s.LastFailure.Count >= maxCopyAttempts
+	if source == nil || !s.bootstrapped && (!source.MissingImages.OK() || keepsFailing) {
 		return plan.Decision{}, false
 	}
 	if !source.MissingImages.OK() {

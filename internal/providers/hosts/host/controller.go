@@ -69,7 +69,9 @@ func invariants(s Snapshot, decided plan.Plan[hostsv1.HostStatus]) []string {
 		operate, operates := action.(plan.Operate)
 		_, admits := operate.Operation.(operations.SetFirewall)
 		_, leads := operate.Operation.(operations.SetAPIServers)
-		if claim := s.Host.Spec.Claim; operates && !admits && !leads && (claim == nil || claim.Phase == hostsv1.ClaimActive) {
+		stopsOrCleans := operates && !admits && !leads
+		assignmentEnded := s.Host.Spec.Claim != nil && s.Host.Spec.Claim.Phase != hostsv1.ClaimActive
+		if stopsOrCleans && !assignmentEnded {
 			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose claim has ended", action))
 		}
 	}

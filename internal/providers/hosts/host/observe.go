@@ -103,8 +103,9 @@ func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 	if value, ok := o.inspections.Load(key); ok {
 		saved = value.(savedInspection)
 		s.Inspection = saved.Inspection
-		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) &&
-			!rulesAreDue(s) && !apiServersAreDue(s) && !gainedPeer(s) {
+		unpaused := saved.paused && !paused
+		isFresh := saved.occasion == occasion && !unpaused && s.Now.Before(nextInspection(s))
+		if isFresh && !needsOperation(s) && !rulesAreDue(s) && !apiServersAreDue(s) && !gainedPeer(s) {
 			return saved.Inspection
 		}
 	}

@@ -28,8 +28,9 @@ func observeCluster(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 		return client.IgnoreNotFound(err)
 	}
 	s.Cluster = cluster
-	if len(s.Host.Status.AdmittedNodes) == 0 && !hosts.NeedsRules(cluster) || reader.Workloads() == nil || cluster.DeletionTimestamp != nil ||
-		!ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
+	needsNodes := len(s.Host.Status.AdmittedNodes) > 0 || hosts.NeedsRules(cluster)
+	clusterRuns := cluster.DeletionTimestamp == nil && ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false)
+	if !needsNodes || reader.Workloads() == nil || !clusterRuns {
 		return nil
 	}
 	list := &corev1.NodeList{}

@@ -36,7 +36,9 @@ func (o *observer) withTrials(ctx context.Context, s Snapshot, facts hosts.Facts
 	if free && facts.System.Firewall != "" && hosts.MayOpen(s.Host) || rulesAreDue(s) {
 		return facts, nil
 	}
-	if !canTry || !free && (s.Machine == nil || !facts.Installed) || len(peers) == 0 && !alone {
+	hasNode := s.Machine != nil && facts.Installed
+	awaitsPeer := len(peers) == 0 && !alone
+	if !canTry || !free && !hasNode || awaitsPeer {
 		return facts, nil
 	}
 	facts.Trials = prober.TryPorts(ctx, s.Host, facts, peers)

@@ -25,7 +25,8 @@ func Plan(s Snapshot) plan.Plan[hostsv1.HostClusterStatus] {
 	status := hostsv1.HostClusterStatus{ThroughSSH: s.ThroughSSH, APIServers: s.APIServers}
 	ready := conditions.False(clusterv1.ReadyCondition, decided.Outcome.Reason, decided.Outcome.Message)
 	if provisioned(object) || decided.Outcome.Kind == plan.Converged {
-		status.Initialization.Provisioned, ready = ptr.To(true), conditions.True(clusterv1.ReadyCondition, clusterv1.ReadyReason, "")
+		status.Initialization.Provisioned = ptr.To(true)
+		ready = conditions.True(clusterv1.ReadyCondition, clusterv1.ReadyReason, "")
 	}
 	status.Conditions = conditions.Update(object.Status.Conditions, object.Generation, s.Now, ready,
 		lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, object)))

@@ -93,7 +93,8 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 			return s, err
 		}
 	}
-	if s.HostMachine.Spec.ProviderID != "" && s.HostMachine.Spec.Claim != nil && s.HostMachine.DeletionTimestamp == nil && hostForgotClaim(s) {
+	runsOnHost := s.HostMachine.Spec.ProviderID != "" && s.HostMachine.Spec.Claim != nil && s.HostMachine.DeletionTimestamp == nil
+	if runsOnHost && hostForgotClaim(s) {
 		progress, err := o.remote.Progress(ctx, s.Host)
 		s.Progress, s.Problem = &progress, operations.ProblemOf(err)
 		return s, ctx.Err()
@@ -185,7 +186,8 @@ func observeOtherMachines(ctx context.Context, reader engine.Reader, s *Snapshot
 			s.NodeNameHolder = max(s.NodeNameHolder, other.Name)
 		}
 		// A control plane that has joined is replaced before the add-ons get the version of a newer one.
-		if machines.IsControlPlane(other) && other.Spec.Version != own.Spec.Version && !(machines.IsControlPlane(own) && bootstrapped(s.HostMachine)) {
+		isJoinedControlPlane := machines.IsControlPlane(own) && bootstrapped(s.HostMachine)
+		if machines.IsControlPlane(other) && other.Spec.Version != own.Spec.Version && !isJoinedControlPlane {
 			s.OtherVersions = append(s.OtherVersions, other.Spec.Version)
 		}
 	}
@@ -195,7 +197,8 @@ func observeOtherMachines(ctx context.Context, reader engine.Reader, s *Snapshot
 }
 
 func observeFirst(ctx context.Context, reader engine.Reader, s *Snapshot) error {
-	if machines.IsControlPlane(s.Machine) || controlPlaneInitialized(s.Cluster) || s.HostCluster == nil || !s.Cluster.Spec.ControlPlaneRef.IsDefined() {
+	isEarlyWorker := !machines.IsControlPlane(s.Machine) && !controlPlaneInitialized(s.Cluster)
+	if !isEarlyWorker || s.HostCluster == nil || !s.Cluster.Spec.ControlPlaneRef.IsDefined() {
 		return nil
 	}
 	list := &hostsv1.HostMachineList{}

@@ -26,8 +26,9 @@ import (
 // mayRecover reports whether a health check asks for a repair that a restart or a reboot could achieve. It does not wait for the owner's
 // question, because a Machine that cannot be replaced needs these steps most.
 func mayRecover(machine *clusterv1.Machine) bool {
-	if !machines.AwaitsRemediation(machine) || !machine.Status.NodeRef.IsDefined() || machines.SkipsHealthChecks(machine) ||
-		metav1.HasAnnotation(machine.ObjectMeta, clusterv1.RemediateMachineAnnotation) || healing.RecordOf(machine).Rebuilding() {
+	failedHealthCheck := machines.AwaitsRemediation(machine) && !machines.SkipsHealthChecks(machine)
+	requestedByUser := metav1.HasAnnotation(machine.ObjectMeta, clusterv1.RemediateMachineAnnotation)
+	if !failedHealthCheck || requestedByUser || !machine.Status.NodeRef.IsDefined() || healing.RecordOf(machine).Rebuilding() {
 		return false
 	}
 	// A kubelet would register a deleted Node again without the labels and taints of kubeadm.

@@ -85,7 +85,8 @@ func chainsOf(r report) (refusing []hosts.Chain) {
 			chain.Table = ""
 		}
 		for _, found := range acceptsRange.FindAllStringSubmatch(text, mostItems) {
-			if block, _ := netip.ParsePrefix(found[2]); found[1] == "s" {
+			block, _ := netip.ParsePrefix(found[2])
+			if found[1] == "s" {
 				chain.From = append(chain.From, block)
 			} else {
 				chain.To = append(chain.To, block)

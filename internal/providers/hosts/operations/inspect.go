@@ -84,10 +84,12 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 		}
 	}
 	// The host's time has whole seconds.
-	if at := time.Unix(r.number("time"), 0); at.After(after) {
-		facts.ClockOffset = at.Sub(after)
-	} else if at = at.Add(time.Second); at.Before(before) {
-		facts.ClockOffset = at.Sub(before)
+	earliest := time.Unix(r.number("time"), 0)
+	latest := earliest.Add(time.Second)
+	if earliest.After(after) {
+		facts.ClockOffset = earliest.Sub(after)
+	} else if latest.Before(before) {
+		facts.ClockOffset = latest.Sub(before)
 	}
 	if !r.has("nameserver") || slices.ContainsFunc(r["nameserver"], loopback.MatchString) {
 		facts.BadResolver = r.value("resolver")
@@ -195,7 +197,8 @@ func addNetwork(facts *hosts.Facts, r report, wanted string) {
 	for i, candidate := range candidates {
 		address, err := netip.ParseAddr(candidate)
 		absent := !slices.Contains(r["address"], candidate)
-		if err != nil || !address.Is4() || !address.IsGlobalUnicast() || absent && i > 0 {
+		usable := err == nil && address.Is4() && address.IsGlobalUnicast()
+		if !usable || absent && i > 0 {
 			continue
 		}
 		network := networkOf(address, routes)
@@ -231,7 +234,9 @@ func networkOf(address netip.Addr, routes []route) route {
 	found := route{destination: netip.PrefixFrom(address, 32)}
 	for _, one := range routes {
 		length := one.destination.Bits()
-		if one.direct && length > 0 && one.destination.Contains(address) && (found.device == "" || length > found.destination.Bits()) {
+		reaches := one.direct && length > 0 && one.destination.Contains(address)
+		narrower := found.device == "" || length > found.destination.Bits()
+		if reaches && narrower {
 			found = one
 		}
 	}

@@ -62,7 +62,9 @@ var (
 func addTrials(facts *hosts.Facts, r report) {
 	facts.ReadOnly, facts.Full, facts.NoExec = r.first("read-only"), r.first("full"), r.first("noexec")
 	for _, name := range []string{"cpu", "cpuset", "memory", "pids"} {
-		if facts.CgroupV1 && slices.Contains(r["cgroup1-off"], name) || !facts.CgroupV1 && !slices.Contains(strings.Fields(r.value("cgroup2")), name) {
+		offInV1 := facts.CgroupV1 && slices.Contains(r["cgroup1-off"], name)
+		absentInV2 := !facts.CgroupV1 && !slices.Contains(strings.Fields(r.value("cgroup2")), name)
+		if offInV1 || absentInV2 {
 			facts.MissingControllers = append(facts.MissingControllers, name)
 		}
 	}

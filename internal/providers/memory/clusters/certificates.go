@@ -133,8 +133,12 @@ func verifyCertificate(trusted []byte, chain []*x509.Certificate) error {
 func (c *cluster) authorizeSubject(subject pkix.Name, r *http.Request) error {
 	isPrivate := func(part string) bool { return part == "secrets" || part == "portforward" }
 	for _, group := range subject.Organization {
-		if group == "system:masters" || group == "kubeadm:cluster-admins" || group == personal.Admin.Group(c.Key) ||
-			group == personal.Viewer.Group(c.Key) && r.Method == http.MethodGet && !slices.ContainsFunc(strings.Split(r.URL.Path, "/"), isPrivate) {
+		isAdmin := group == "system:masters" || group == "kubeadm:cluster-admins" || group == personal.Admin.Group(c.Key)
+		if isAdmin {
+			return nil
+		}
+		viewerReads := group == personal.Viewer.Group(c.Key) && r.Method == http.MethodGet
+		if viewerReads && !slices.ContainsFunc(strings.Split(r.URL.Path, "/"), isPrivate) {
 			return nil
 		}
 	}

@@ -117,7 +117,9 @@ func (w *watch) pendingEvents() ([]event, uint64, bool) {
 		}
 	}
 	for _, last := range o.deletions {
-		if last.version > w.sentVersion && last.createdVersion <= w.sentVersion && last.kind == w.kind.GroupKind() && (w.namespace == "" || last.key.Namespace == w.namespace) {
+		clientStillHasIt := last.version > w.sentVersion && last.createdVersion <= w.sentVersion
+		inNamespace := w.namespace == "" || last.key.Namespace == w.namespace
+		if clientStillHasIt && last.kind == w.kind.GroupKind() && inNamespace {
 			events = append(events, event{"DELETED", last.objectState, last.key})
 		}
 	}

@@ -323,7 +323,9 @@ func (o *objectStore) collectGarbage(owner *unstructured.Unstructured) {
 		for _, reference := range object.GetOwnerReferences() {
 			owned = owned || reference.UID == owner.GetUID()
 		}
-		if owned || (isNamespace && one.key.Namespace == name) || (isNode && one.group == pods.GroupKind() && node == name) {
+		inDeletedNamespace := isNamespace && one.key.Namespace == name
+		onDeletedNode := isNode && one.group == pods.GroupKind() && node == name
+		if owned || inDeletedNamespace || onDeletedNode {
 			o.remove(&kind{GroupVersionKind: object.GroupVersionKind()}, one.key)
 			o.collectGarbage(object)
 		}

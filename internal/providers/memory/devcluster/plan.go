@@ -91,7 +91,8 @@ func desiredEndpoint(s Snapshot) (endpoint netip.AddrPort, problem string) {
 	port := cmp.Or(network.APIServerPort, int32(defaultPort))
 	current, field := s.DevCluster.Spec.ControlPlaneEndpoint, "spec.controlPlaneEndpoint.host"
 	if address, err := netip.ParseAddr(requested.Host); err == nil && current == (infrav1.APIEndpoint{}) {
-		current, field = infrav1.APIEndpoint{Host: address.String(), Port: requested.Port}, field+" of Cluster "+s.Cluster.Name
+		current = infrav1.APIEndpoint{Host: address.String(), Port: requested.Port}
+		field = field + " of Cluster " + s.Cluster.Name
 	}
 	inUse := s.LastFailure != nil && s.LastFailure.Reason == operations.EndpointTakenReason
 	// Clients may know a provisioned endpoint, so it stays even if another program uses it.
