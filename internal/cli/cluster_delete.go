@@ -41,6 +41,9 @@ func (t *tool) deleteClusterCommand() *cobra.Command {
 deleted object. Hosts are cleaned and become available; one that cannot be cleaned is quarantined.
 The data of local volumes is deleted too.
 
+For a cluster on servers or with local volumes, the command first lists the losses. At a terminal it then
+waits ten seconds, in which Ctrl-C keeps the cluster.
+
 --dry-run lists the data that would be deleted and the data that stays, and fails if the deletion would be
 refused. --interactive prints the same list, and deletes the cluster only if you answer yes.`,
 		Example: `  slipway delete cluster demo --dry-run
@@ -67,7 +70,38 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 	if err != nil {
 		return err
 	}
+	if err := t.warnOfLosses(ctx, m, cluster); err != nil {
+		return err
+	}
 	return t.startDeletion(ctx, m, cluster, wait)
+}
+
+// timeToStop is the pause in which a user at a terminal can stop a deletion. A question instead would halt the scripts that run there.
+const timeToStop = 10 * time.Second
+
+// warnOfLosses lists the data that a deletion takes. A user who may delete the Cluster, but not read its objects, gets no list.
+func (t *tool) warnOfLosses(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster) error {
+	if cluster.DeletionTimestamp != nil {
+		return nil
+	}
+	effects, unread := deletion.Preview(ctx, m.client, cluster)
+	if unread != nil || !effects.HoldsData {
+		return ctx.Err()
+	}
+	if err := deletion.Check(ctx, m.client, cluster); err != nil {
+		return withLiftHint(err)
+	}
+	key := client.ObjectKeyFromObject(cluster)
+	printSection(t.err, fmt.Sprintf("Deleting Cluster %s deletes:", key), effects.Deleted)
+	printSection(t.err, "Warnings:", effects.Warnings)
+	if t.newPrompt(ctx) != nil {
+		fmt.Fprintf(t.err, "The deletion begins in %s; press Ctrl-C to keep the cluster.\n", timeToStop)
+		operations.Sleep(ctx, timeToStop)
+	}
+	if ctx.Err() != nil {
+		return fmt.Errorf("interrupted; Cluster %s was not deleted", key)
+	}
+	return nil
 }
 
 // previewDeletion prints the effects. Unless it is a dry run, it then asks, and deletes the Cluster that it has shown.

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/deletion"
 )
 
@@ -66,6 +68,34 @@ func TestPausedClusterIsReported(t *testing.T) {
 	for _, want := range []string{"does not reconcile 1 paused cluster", "its deletion begins after: " + resume} {
 		if !strings.Contains(stderr.String(), want) {
 			t.Errorf("%q is missing in:\n%s", want, stderr)
+		}
+	}
+}
+
+func TestDeleteNamesLossesFirst(t *testing.T) {
+	running, m := useManagementCluster(t)
+	c := commandLine{t, m, running.KubeconfigPath()}
+	for _, test := range []struct {
+		name, kind string
+		volumes    []volumes.Volume
+		warns      bool
+	}{
+		{"servers", "HostCluster", nil, true},
+		{"database", "DockerCluster", []volumes.Volume{{Name: "pv", Claim: "shop/data"}}, true},
+		{"empty", "DockerCluster", nil, false},
+	} {
+		infrastructure := clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: test.kind, Name: test.name}
+		cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: test.name}}
+		cluster.Spec.InfrastructureRef = infrastructure
+		machine := &clusterv1.Machine{ObjectMeta: cluster.ObjectMeta}
+		machine.Annotations = map[string]string{volumes.RecordAnnotation: volumes.Encode("node", test.volumes)}
+		machine.Spec = clusterv1.MachineSpec{ClusterName: test.name, InfrastructureRef: infrastructure, Bootstrap: clusterv1.Bootstrap{DataSecretName: new("data")}}
+		c.succeeds(errors.Join(m.client.Create(t.Context(), cluster), m.client.Create(t.Context(), machine)))
+
+		code, output := c.run("delete cluster " + test.name)
+		warning, _, deleted := strings.Cut(output, "is being deleted")
+		if code != 0 || !deleted || strings.Contains(warning, "The data of etcd") != test.warns {
+			t.Errorf("%s: code %d:\n%s", test.name, code, output)
 		}
 	}
 }

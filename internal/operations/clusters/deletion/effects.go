@@ -36,6 +36,8 @@ type Effects struct {
 	Deleted  []string `json:"deleted"`
 	Kept     []string `json:"kept"`
 	Warnings []string `json:"warnings"`
+	// HoldsData is true for a cluster on servers or with local volumes. Others are usually made to be thrown away.
+	HoldsData bool `json:"-"`
 }
 
 // maxNamed limits the names of Machines and Hosts. Volumes are all named.
@@ -51,7 +53,7 @@ type preview struct {
 
 // Preview reads only the management cluster, so it also works while the cluster's API is down.
 func Preview(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (Effects, error) {
-	p := preview{Effects: Effects{[]string{}, []string{}, []string{}}, reader: c, cluster: cluster}
+	p := preview{Effects: Effects{Deleted: []string{}, Kept: []string{}, Warnings: []string{}}, reader: c, cluster: cluster}
 	for _, step := range []func(context.Context) error{p.addMachines, p.addEtcd, p.addHosts, p.addKeys, p.addSnapshots} {
 		if err := step(ctx); err != nil {
 			return Effects{}, err
@@ -110,6 +112,7 @@ func (p *preview) addMachines(ctx context.Context) error {
 	}
 	add(&p.Deleted, "%s, with all Pods and their files: %s.", phrase.Plural(len(names), "Machine"), plan.JoinFirst(names, maxNamed, ", "))
 	p.Deleted = append(p.Deleted, lost...)
+	p.HoldsData = len(lost) > 0 || !p.isDisposable()
 	if operations.ResumeCommand(p.cluster) != "" ||
 		!conditions.HasStatus(p.cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition, metav1.ConditionTrue) {
 		add(&p.Warnings, "The controllers do not read the cluster at present, so it may have local volumes that are not listed.")
@@ -135,6 +138,12 @@ func (p *preview) addEtcd(ctx context.Context) error {
 		add(&p.Deleted, "The data of etcd: all objects in the cluster, including its Secrets.")
 	}
 	return nil
+}
+
+// isDisposable reports whether the machines are containers or in memory.
+func (p *preview) isDisposable() bool {
+	kind := p.cluster.Spec.InfrastructureRef.Kind
+	return kind == "DockerCluster" || kind == "DevCluster"
 }
 
 func (p *preview) onHosts() bool {

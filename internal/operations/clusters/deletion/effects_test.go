@@ -107,7 +107,7 @@ func TestPreview(t *testing.T) {
 		}
 		if err != nil || !has(test.deleted, got.Deleted) || !has(test.kept, got.Kept) || !has(test.warnings, got.Warnings) ||
 			has(test.never, got.Deleted, got.Kept, got.Warnings) {
-			t.Errorf("%s: got %q, %v", name, got, err)
+			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}
 }
@@ -116,6 +116,6 @@ func TestPreviewIsCompleteOrFails(t *testing.T) {
 	f := newFixture()
 	f.secretError = errors.New("no answer")
 	if got, err := f.preview(t); !errors.Is(err, f.secretError) {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %+v, %v", got, err)
 	}
 }
