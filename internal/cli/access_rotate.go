@@ -101,6 +101,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	kubeconfig := shell.Command("slipway get kubeconfig %s%s", name, operations.NamespaceFlag(key.Namespace))
 	p.println("Earlier kubeconfigs stop working in step 3 of %d. Once the first machine is being replaced, get a new one with: %s",
 		len(authorities.Steps()), kubeconfig)
+	p.println("Earlier management backups lose their access too. A backup schedule makes a new one by itself; without one, run slipway backup FILE afterwards.")
 	if flags.wait == 0 {
 		p.println("The controllers rotate the authorities; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", name,
 			operations.NamespaceFlag(key.Namespace)))

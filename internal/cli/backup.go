@@ -10,10 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
@@ -249,6 +247,9 @@ func (t *tool) backupScheduleCommand() *cobra.Command {
 are more than --keep, after it has verified the new one. It keeps other files in the folder.
 slipway status shows the last backup and errors.
 
+When a cluster gets new CAs or keys, a further backup follows within five minutes. It does not count for
+--keep, and the next backup replaces it.
+
 Without a folder, print the schedule.`,
 		Example: `  slipway backup schedule /mnt/backups --every 24h --keep 14
   slipway backup schedule
@@ -332,7 +333,7 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 	}
 	// Back up now, so that the user sees a problem with the folder.
 	p.start("Making the first backup")
-	if _, _, err := backups.RunScheduled(ctx, flags.home, t.wiring.Version, t.now()); err != nil {
+	if _, _, err := backups.RunScheduled(ctx, flags.home, t.wiring.Version, t.now(), time.Time{}); err != nil {
 		p.failed()
 		return fmt.Errorf("%w\nThe schedule is saved, and slipway up retries the backup; see the result with: slipway status%s", err, homeFlag(flags.home))
 	}
@@ -400,27 +401,4 @@ func formatInterval(d backups.Duration) string {
 		}
 	}
 	return text
-}
-
-// scheduleCheckInterval is the time between two checks for a due backup.
-const scheduleCheckInterval = 20 * time.Second
-
-// runBackupSchedule makes the scheduled backups until stop is called.
-func (t *tool) runBackupSchedule(ctx context.Context, home string, log logr.Logger) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() {
-		for ; ctx.Err() == nil; operations.Sleep(ctx, scheduleCheckInterval) {
-			state, done, err := backups.RunScheduled(ctx, home, t.wiring.Version, t.now())
-			switch {
-			case ctx.Err() != nil:
-				return
-			case err != nil:
-				log.Error(err, "back up the management cluster")
-			case done:
-				log.Info("backed up the management cluster", "file", state.Result.Last, "size", state.Result.LastSize, "warning", state.Result.Warning)
-			}
-		}
-	})
-	return func() { cancel(); running.Wait() }
 }

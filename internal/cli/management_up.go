@@ -317,7 +317,11 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 	if err := t.compareRestored(ctx, flags.home, m); err != nil {
 		return err
 	}
-	defer t.runBackupSchedule(ctx, flags.home, log.WithName("backup"))()
+	api, err := connectTo(ctx, m.AdminConfig(), originUp)
+	if err != nil {
+		return ignoreCanceledStart(ctx, err)
+	}
+	defer t.runBackupSchedule(ctx, flags.home, api.client, log.WithName("backup"))()
 	stopPrograms, err := runPrograms(ctx, flags.home, m, log.WithName("providers"))
 	if err != nil {
 		return err

@@ -201,7 +201,7 @@ func testScheduledBackups(t *testing.T, m *ManagementCluster) {
 	now := time.Now()
 	due := func(at time.Time) backups.State {
 		t.Helper()
-		state, _, _ := backups.RunScheduled(t.Context(), home, "v1", at)
+		state, _, _ := backups.RunScheduled(t.Context(), home, "v1", at, time.Time{})
 		return state
 	}
 	for hour := range 4 {
@@ -221,10 +221,12 @@ func testScheduledBackups(t *testing.T, m *ManagementCluster) {
 		t.Error(err)
 	}
 
+	testEarlyBackups(t, m, series, now.Add(3*time.Hour))
+
 	if err := os.Rename(folder, folder+"-gone"); err != nil {
 		t.Fatal(err)
 	}
-	if state := due(now.Add(4 * time.Hour)); !strings.Contains(state.Result.Problem, "mount") {
+	if state := due(now.Add(5 * time.Hour)); !strings.Contains(state.Result.Problem, "mount") {
 		t.Errorf("missing folder: %+v", state.Result)
 	}
 	if state, err := backups.ReadState(home); err != nil || state.Result.Problem == "" || state.Result.Last == "" {
@@ -234,7 +236,34 @@ func testScheduledBackups(t *testing.T, m *ManagementCluster) {
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if state := due(now.Add(5 * time.Hour)); state.Result.Problem != "" || !strings.Contains(state.Result.Warning, "mounted") {
+	if state := due(now.Add(6 * time.Hour)); state.Result.Problem != "" || !strings.Contains(state.Result.Warning, "mounted") {
 		t.Errorf("empty folder: %+v", state.Result)
+	}
+}
+
+// testEarlyBackups continues an hourly series that keeps two backups, and has made its last one at regular.
+func testEarlyBackups(t *testing.T, m *ManagementCluster, series backup.Series, regular time.Time) {
+	minute := func(n int) time.Time { return regular.Add(time.Duration(n) * time.Minute) }
+	for _, step := range []struct {
+		now, keysChanged int
+		kept             []int
+	}{
+		{5, -1, []int{-60, 0}},
+		{10, 7, []int{-60, 0, 10}},
+		{15, 7, []int{-60, 0, 10}},
+		{20, 17, []int{-60, 0, 20}},
+		{25, 500, []int{-60, 0, 20}}, // the clock was set back
+		{60, 17, []int{0, 60}},
+	} {
+		if _, _, err := backups.RunScheduled(t.Context(), string(m.home), "v1", minute(step.now), minute(step.keysChanged)); err != nil {
+			t.Fatal(err)
+		}
+		var want []string
+		for _, at := range step.kept {
+			want = append(want, series.Name(minute(at)))
+		}
+		if names, err := series.List(); err != nil || !slices.Equal(names, want) {
+			t.Errorf("minute %d: kept %v, %v; want %v", step.now, names, err, want)
+		}
 	}
 }

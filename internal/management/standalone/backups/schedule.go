@@ -32,7 +32,23 @@ func (s State) NextBackup() time.Time {
 	if s.Result.LastAt.IsZero() {
 		return time.Time{}
 	}
-	return s.Result.LastAt.Add(every)
+	return s.Result.lastRegular().Add(every)
+}
+
+func (r Result) lastIsEarly() bool { return !r.RegularAt.IsZero() }
+
+func (r Result) lastRegular() time.Time {
+	if r.lastIsEarly() {
+		return r.RegularAt
+	}
+	return r.LastAt
+}
+
+// lacksKeys reports whether keys have changed since the last backup. After a failure, the next attempt is regular and comes soon.
+func (s State) lacksKeys(keysChanged, now time.Time) bool {
+	// Both times are whole seconds, so a change in the second of the backup may be missing.
+	changedSince := !keysChanged.Before(s.Result.LastAt) && !keysChanged.After(now)
+	return s.Schedule != nil && s.Result.Problem == "" && !keysChanged.IsZero() && changedSince
 }
 
 func (s State) isDue(now time.Time) bool {
@@ -65,13 +81,17 @@ func lockSchedule(ctx context.Context, d datadir.Dir) (*os.File, error) {
 
 // RunScheduled creates the next backup if it is due. After it has verified the backup, it deletes
 // the oldest ones. It saves the result for slipway status, and returns false if no backup was due.
-func RunScheduled(ctx context.Context, home, version string, now time.Time) (State, bool, error) {
+//
+// keysChanged is the result of LastKeyChange, or zero. Newer keys cause an early backup, which the next backup replaces, so that a
+// series of new clusters does not push the regular ones out.
+func RunScheduled(ctx context.Context, home, version string, now, keysChanged time.Time) (State, bool, error) {
+	isWanted := func(state State) bool { return state.isDue(now) || state.lacksKeys(keysChanged, now) }
 	dir, err := datadir.Open(home)
 	if err != nil {
 		return State{}, false, err
 	}
 	state, err := readBackupState(dir)
-	if err != nil || !state.isDue(now) {
+	if err != nil || !isWanted(state) {
 		return state, false, err
 	}
 	// slipway up and slipway backup schedule may run this at the same time.
@@ -80,7 +100,7 @@ func RunScheduled(ctx context.Context, home, version string, now time.Time) (Sta
 		return state, false, err
 	}
 	defer func() { _ = lock.Close() }()
-	if state, err = readBackupState(dir); err != nil || !state.isDue(now) {
+	if state, err = readBackupState(dir); err != nil || !isWanted(state) {
 		return state, false, err
 	}
 	failure := runScheduledBackup(ctx, dir, &state, version, now)
@@ -116,16 +136,30 @@ func runScheduledBackup(ctx context.Context, d datadir.Dir, state *State, versio
 	if len(earlier) == 0 && state.Result.Last != "" {
 		state.Result.Warning = fmt.Sprintf("the earlier backups are no longer in %s: check that the right file system is mounted there", schedule.Folder)
 	}
+	previous, isEarly := state.Result, !state.isDue(now)
 	state.Result.Last, state.Result.LastAt, state.Result.LastSize = path, now.UTC().Truncate(time.Second), size
+	state.Result.RegularAt = time.Time{}
+	if isEarly {
+		state.Result.RegularAt = previous.lastRegular()
+	}
+	if checked && previous.lastIsEarly() && previous.Last != path {
+		if err := os.Remove(previous.Last); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("the backup was created, but the early one before it could not be deleted: %w", err)
+		}
+	}
 	return state.prune(series, path, checked)
 }
 
 // prune deletes no backups if the database of the newest one was not checked, because it may be
 // damaged.
 func (s *State) prune(series backup.Series, newest string, checked bool) error {
+	keep := s.Schedule.Keep
+	if s.Result.lastIsEarly() {
+		keep++
+	}
 	if !checked {
 		s.Result.Warning = "no old backups were deleted, because the disk of the data directory has no space to check the newest one: free some space"
-	} else if _, err := series.Prune(filepath.Base(newest), s.Schedule.Keep); err != nil {
+	} else if _, err := series.Prune(filepath.Base(newest), keep); err != nil {
 		return fmt.Errorf("the backup was created, but the old ones could not be deleted: %w", err)
 	}
 	kept, err := series.List()

@@ -59,6 +59,8 @@ type Result struct {
 	LastAt   time.Time `json:"lastAt,omitzero"`
 	LastSize int64     `json:"lastSize,omitempty"`
 	Kept     int       `json:"kept,omitempty"`
+	// RegularAt is the time of the last regular backup, if Last is an early one for new keys.
+	RegularAt time.Time `json:"regularAt,omitzero"`
 	// Warning reports a problem that did not prevent the backup.
 	Warning string `json:"warning,omitempty"`
 	// Problem is the error of the last attempt; empty if it succeeded.
@@ -90,6 +92,7 @@ func readBackupState(d datadir.Dir) (State, error) {
 	_ = datadir.ReadJSON(d.Path(datadir.BackupResultFile), &state.Result)
 	if state.Schedule == nil || !strings.Contains(filepath.Base(state.Result.Last), state.Schedule.Series) {
 		state.Result.Last, state.Result.LastAt, state.Result.LastSize, state.Result.Kept = "", time.Time{}, 0, 0
+		state.Result.RegularAt = time.Time{}
 	}
 	return state, nil
 }
