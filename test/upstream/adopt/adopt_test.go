@@ -226,4 +226,9 @@ func (s *server) expectFence() {
 			s.t.Fatalf("%s: got %v, want a refusal by the fence", request, err)
 		}
 	}
+	crd := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}}
+	crd.SetName("clusters.cluster.x-k8s.io")
+	if err := s.client.Delete(s.t.Context(), crd, client.DryRunAll); err == nil || !strings.Contains(err.Error(), "without pruning its CRDs") {
+		s.t.Fatalf("prune the CRD of Clusters: got %v, want a refusal", err)
+	}
 }

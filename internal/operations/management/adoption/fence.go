@@ -11,6 +11,7 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -19,6 +20,7 @@ import (
 )
 
 // fence returns a policy that refuses to start the managers and to create their webhooks again, as a GitOps tool or an operator would.
+// It also refuses to delete their CRDs, as such a tool would when the retired providers are removed from it.
 func fence(r *record) []client.Object {
 	rule := func(group string, operation admissionv1.OperationType, names []string, resources ...string) admissionv1.NamedRuleWithOperations {
 		return admissionv1.NamedRuleWithOperations{ResourceNames: names, RuleWithOperations: admissionv1.RuleWithOperations{
@@ -36,11 +38,18 @@ func fence(r *record) []client.Object {
 	for _, webhook := range r.Webhooks {
 		rules = append(rules, rule(admissionv1.GroupName, admissionv1.Create, []string{webhook.GetName()}, strings.ToLower(webhook.GetKind())+"s"))
 	}
+	for _, crd := range r.CRDs {
+		rules = append(rules, rule(apiextensionsv1.GroupName, admissionv1.Delete, []string{crd.GetName()}, "customresourcedefinitions"))
+	}
 	return []client.Object{
 		&admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: admissionv1.ValidatingAdmissionPolicySpec{
 			FailurePolicy: new(admissionv1.Fail), MatchConstraints: &admissionv1.MatchResources{ResourceRules: rules},
 			Validations: []admissionv1.Validation{{
-				Expression: fmt.Sprintf(`request.resource.group == "apps" && (!((request.namespace + "/" + request.name) in [%s]) || `+
+				Expression: `request.operation != "DELETE"`,
+				Message:    "slipway: Slipway uses this CRD, and its deletion would delete the objects of all clusters; remove the provider without pruning its CRDs",
+				Reason:     new(metav1.StatusReasonForbidden),
+			}, {
+				Expression: fmt.Sprintf(`request.operation == "DELETE" || request.resource.group == "apps" && (!((request.namespace + "/" + request.name) in [%s]) || `+
 					`dyn(object).spec.?replicas.orValue(0) == 0)`, strings.Join(managers, ", ")),
 				Message: "slipway: Slipway has replaced this provider, and both must not run; to return to it, run: slipway adopt --undo",
 				Reason:  new(metav1.StatusReasonForbidden),
