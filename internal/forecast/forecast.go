@@ -146,6 +146,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Losses = append(simulator.workerLosses(before), forecast.Losses...)
+	forecast.Warnings = append(forecast.Warnings, simulator.clusterWarnings(options.DryRuns)...)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
 	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)

@@ -11,15 +11,21 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // protectedBy has the names of the policies that give a Cluster each protection; empty for none.
-type protectedBy struct{ backups, moves, snapshots, windows string }
+type protectedBy struct {
+	backups, moves, snapshots, windows string
+	// annotation is true if the Cluster is protected from deletion.
+	annotation bool
+}
 
 func (s *Simulator) protections() map[types.NamespacedName]protectedBy {
 	var ofSnapshots []etcdv1.EtcdSnapshotPolicy
@@ -30,7 +36,7 @@ func (s *Simulator) protections() map[types.NamespacedName]protectedBy {
 	}
 	all, ofVolumes, ofWindows := map[types.NamespacedName]protectedBy{}, s.volumePolicies(), s.policies()
 	for _, cluster := range s.clusterObjects() {
-		var by protectedBy
+		by := protectedBy{annotation: protection.Protected(cluster)}
 		own := volumetasks.PolicyOf(ofVolumes, cluster)
 		if own != nil && own.Spec.Backups != nil {
 			by.backups = own.Name
@@ -65,6 +71,9 @@ func (s *Simulator) addEndedProtections(f *Forecast, before map[types.Namespaced
 			continue
 		}
 		had, has := before[key], after[key]
+		if had.annotation && !has.annotation {
+			ended.add(cluster, "the protection from deletion ends. To keep it, write the annotation "+clusterv1.DeletionProtectionAnnotation+` as "true" into the file.`)
+		}
 		for _, one := range []struct{ kind, had, has, protection, effect string }{
 			{volumetasks.PolicyKind.Kind, had.backups, has.backups, "backups of volumes", "no more are made"},
 			{volumetasks.PolicyKind.Kind, had.moves, has.moves, "moves of volumes", "local volumes hold their Machines in rollouts"},

@@ -70,6 +70,9 @@ func (b *builder) healthCheck(part, name string, selected map[string]string, cla
 	}
 	if !own.describesCheck() {
 		own = class
+	} else if isZero(own.remediation.TriggerIf) && !isZero(class.remediation.TriggerIf) {
+		b.warn("the health check of %s replaces the whole check of the class, and has no limit, so one fault can replace all its Machines: "+
+			"copy remediation.triggerIf and the other rules from ClusterClass %s", part, b.Class.Name)
 	}
 	for _, problem := range health.Problems(own.checks.UnhealthyExpressions) {
 		b.warn("%s: healthCheck.%s", part, problem)
