@@ -14,6 +14,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -57,6 +58,10 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	var err error
 	if p.successors, err = inventory.ForecastSuccessors(ctx, c, cluster, p.named(p.Lost, p.Workers)); err != nil && !apierrors.IsForbidden(err) {
 		return p, err
+	}
+	if answers := meta.IsStatusConditionTrue(cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition); answers && p.Snapshot != nil {
+		save := shell.Command("slipway snapshot create %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))
+		p.Notes = append(p.Notes, "The cluster's API still answers, and a restore cannot be undone. To save the present state first, run: "+save)
 	}
 	if len(p.Disks) == 0 {
 		return p, nil

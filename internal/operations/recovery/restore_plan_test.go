@@ -71,6 +71,24 @@ func TestPlanNamesEachPart(t *testing.T) {
 	expectText(t, p.Check(nil, true), "would be lost", "slipway volume discard a")
 }
 
+func TestPlanOffersASnapshotWhileTheAPIAnswers(t *testing.T) {
+	scheme := runtime.NewScheme()
+	err := clusterv1.AddToScheme(scheme)
+	store, failure := apistore.New("", scheme, time.Now, nil)
+	if err != nil || failure != nil {
+		t.Fatal(err, failure)
+	}
+	for _, status := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionFalse} {
+		cluster := &clusterv1.Cluster{ObjectMeta: named("prod")}
+		cluster.Status.Conditions = []metav1.Condition{{Type: clusterv1.RemoteConnectionProbeCondition, Status: status}}
+		p, err := NewPlan(t.Context(), store, cluster, restore.Proposal{Snapshot: &restore.Snapshot{Name: "x"}})
+		text := fmt.Sprint(p.Consequences(time.Now()))
+		if offers := strings.Contains(text, "first, run: slipway snapshot create prod"); err != nil || offers != (status == metav1.ConditionTrue) {
+			t.Errorf("the connection is %s: got %s, %v", status, text, err)
+		}
+	}
+}
+
 func TestPlanChecksTheHostsFirst(t *testing.T) {
 	cluster := &clusterv1.Cluster{ObjectMeta: named("prod")}
 	cluster.Spec.ControlPlaneEndpoint.Host = "10.0.0.100"
