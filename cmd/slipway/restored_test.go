@@ -46,9 +46,11 @@ func TestRestoreNamesFlagsAndBundles(t *testing.T) {
 	kubeconfig := "--kubeconfig " + u.state().Kubeconfig
 	u.mustKubectl(claimedHost, kubeconfig+" create -f -")
 	u.mustKubectl("", kubeconfig+` patch host a --subresource status --type merge -p {"status":{"system":{"architecture":"arm64"}}}`)
+	u.expect(0, "access grant alice --view default --output-file alice")
 	u.expect(0, "backup key key")
 	u.expect(0, "backup first.age")
+	u.expect(0, "access revoke alice")
 	u.expect(0, "down")
-	u.expect(0, "restore first.age --key key --replace",
+	u.expect(0, "restore first.age --key key --replace", "the kubeconfigs of alice work again",
 		"  slipway image build --hosts --kubernetes-version v1.36.999 --architecture arm64\n", "Next: slipway "+up+"\n")
 }

@@ -85,10 +85,12 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 		return err
 	}
 	p.done("")
-	builds, err := missingBuilds(ctx, standalone.Contents{Home: restored.Home, ID: restored.Manifest.ManagementClusterID})
+	contents := standalone.Contents{Home: restored.Home, ID: restored.Manifest.ManagementClusterID}
+	builds, err := missingBuilds(ctx, contents)
 	if err != nil {
 		restored.Notes = append(restored.Notes, "bundles and node images, which no backup contains, could not all be checked: "+operations.ErrorText(err))
 	}
+	restored.Notes = append(restored.Notes, returningUsers(ctx, contents, flags.home)...)
 	if flags.output != formatTable {
 		return flags.output.print(t.out, struct {
 			backups.RestoreResult

@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/access"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations/clusters/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/recovery/backupcheck"
@@ -81,4 +83,18 @@ func writeMissingBuilds(out io.Writer, commands []string) {
 	for _, command := range commands {
 		fmt.Fprintln(out, "  "+terminal.EscapeLine(command))
 	}
+}
+
+// returningUsers names the teammates of a restored data directory, because the backup undoes each later revocation.
+func returningUsers(ctx context.Context, contents standalone.Contents, home string) []string {
+	stored, err := contents.StoredObjects(ctx, access.StoredResource)
+	if err != nil {
+		return []string{fmt.Sprintf("users that you revoked after the backup have access again; see: slipway access list%s", homeFlag(home))}
+	}
+	users := access.StoredUsers(stored)
+	if len(users) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("the kubeconfigs of %s work again, even if you revoked them after the backup; to end one, run slipway access revoke NAME%s after the start",
+		strings.Join(users, ", "), homeFlag(home))}
 }
