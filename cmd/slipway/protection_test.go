@@ -14,6 +14,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 )
 
@@ -61,4 +62,37 @@ func testDeletionProtection(f *testManagement, namespace, other string) {
 	annotate(controlPlane, clusterv1.DeleteForMoveAnnotation, "null")
 	annotate(cluster, clusterv1.DeletionProtectionAnnotation, `"false"`)
 	expect()
+}
+
+// testNamespaceKeepsSSHKey deletes a namespace with a Host in dry runs. No controller of Hosts may run in it.
+func testNamespaceKeepsSSHKey(f *testManagement) {
+	f.Helper()
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "rack"}}
+	host := &hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Namespace: namespace.Name, Name: "server"}}
+	host.Spec.SSHServer = hostsv1.SSHServer{Address: "server.invalid", User: "root", KeySecret: "key", HostKey: "ssh-ed25519 AAAA"}
+	for _, object := range []client.Object{namespace, host} {
+		if err := f.client.Create(f.Context(), object); err != nil {
+			f.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		phase   hostsv1.ClaimPhase
+		refused bool
+	}{{hostsv1.ClaimActive, true}, {hostsv1.ClaimReleasing, true}, {hostsv1.ClaimQuarantined, false}, {"", false}} {
+		host.Spec.Claim = nil
+		if step.phase != "" {
+			host.Spec.Claim = &hostsv1.HostClaim{ID: "1", Cluster: "prod", Machine: "prod-a", Phase: step.phase}
+		}
+		if err := f.client.Update(f.Context(), host); err != nil {
+			f.Fatal(err)
+		}
+		f.waitUntil(fmt.Sprintf("refused for the phase %q: %t", step.phase, step.refused), func() string {
+			err := f.client.Delete(f.Context(), namespace, client.DryRunAll)
+			advised := apierrors.IsForbidden(err) && strings.Contains(err.Error(), "slipway delete cluster prod -n rack --wait")
+			if step.refused && advised || !step.refused && err == nil {
+				return ""
+			}
+			return fmt.Sprint("delete the namespace: ", err)
+		})
+	}
 }

@@ -62,6 +62,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 	checkPersonalRoles(t, server.AdminConfig(), newTestClient(t, server.ControllersConfig()))
 	testMoveProbe(f, "team")
 	testDeletionProtection(f, "team", "late")
+	testNamespaceKeepsSSHKey(f)
 
 	// The process ends when the namespace gets its RoleBinding, so that the next one includes it.
 	for _, object := range roleBindings("late") {

@@ -1445,6 +1445,47 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: slipway-deletion-protection-hosts
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - namespaces
+  paramKind:
+    apiVersion: infrastructure.slipway.dev/v1alpha1
+    kind: Host
+  validations:
+  - expression: '!has(params.spec.claim) || params.spec.claim.phase == "Quarantined"
+      || params.metadata.?annotations[?"clusterctl.cluster.x-k8s.io/delete-for-move"].hasValue()'
+    message: 'slipway: a Host in this namespace runs a node; delete its cluster first'
+    messageExpression: '"slipway: Host " + params.metadata.name + " runs a node, which
+      cannot be stopped without the SSH key in this namespace; " + "first run: slipway
+      delete cluster " + params.spec.claim.cluster + " -n " + params.metadata.namespace
+      + " --wait"'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection-hosts
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: slipway-deletion-protection-hosts
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: slipway-records
 spec:
   failurePolicy: Ignore

@@ -2,5 +2,5 @@
 
 // Package protection has the rule by which an annotation protects a Cluster from deletion, and the ValidatingAdmissionPolicies
 // that enforce it. The controller for Clusters copies the annotation to the control plane and the infrastructure cluster.
-// Other policies protect the records of unfinished operations, and warn of numbers of machines that a class sets back.
+// Other policies protect the records of unfinished operations and the namespaces of Hosts in use, and warn of numbers of machines that a class sets back.
 package protection

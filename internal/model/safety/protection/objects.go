@@ -8,16 +8,18 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
 const name = "slipway-deletion-protection"
 
 // Objects returns the policies with their bindings.
 func Objects() []client.Object {
-	return slices.Concat(objectPolicy(), namespacePolicy(), RecordObjects(), ReplicasObjects())
+	return slices.Concat(objectPolicy(), namespacePolicy(), hostsPolicy(), RecordObjects(), ReplicasObjects())
 }
 
 // objectPolicy is for Clusters, and for objects with a Cluster's label, because the kinds of providers can be in any API group.
@@ -41,7 +43,26 @@ func objectPolicy() []client.Object {
 func namespacePolicy() []client.Object {
 	policy := newPolicy(name+"-namespaces", admissionv1.Ignore, deletionsOf("", "namespaces"),
 		refuseProtected("params", `"Cluster " + params.metadata.name + " in this namespace"`, `"cluster " + params.metadata.name`))
-	policy.Spec.ParamKind = &admissionv1.ParamKind{APIVersion: clusterv1.GroupVersion.String(), Kind: "Cluster"}
+	return forEachInNamespace(policy, clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind))
+}
+
+// hostsPolicy is evaluated for each Host in the namespace. The namespace's deletion would take the SSH key first, so that the node on
+// the Host could not be stopped, and would keep running with its data.
+func hostsPolicy() []client.Object {
+	policy := newPolicy(name+"-hosts", admissionv1.Ignore, deletionsOf("", "namespaces"), []admissionv1.Validation{{
+		Expression: fmt.Sprintf(`!has(params.spec.claim) || params.spec.claim.phase == %q || params.metadata.?annotations[?%q].hasValue()`,
+			hostsv1.ClaimQuarantined, clusterv1.DeleteForMoveAnnotation),
+		Reason:  new(metav1.StatusReasonForbidden),
+		Message: "slipway: a Host in this namespace runs a node; delete its cluster first",
+		MessageExpression: `"slipway: Host " + params.metadata.name + " runs a node, which cannot be stopped without the SSH key in this namespace; " + ` +
+			`"first run: slipway delete cluster " + params.spec.claim.cluster + " -n " + params.metadata.namespace + " --wait"`,
+	}})
+	return forEachInNamespace(policy, hostsv1.GroupVersion.WithKind(hostsv1.HostKind))
+}
+
+// forEachInNamespace binds a policy to all objects of a kind in the namespace of the request, as its params.
+func forEachInNamespace(policy *admissionv1.ValidatingAdmissionPolicy, kind schema.GroupVersionKind) []client.Object {
+	policy.Spec.ParamKind = &admissionv1.ParamKind{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind}
 	binding := newBinding(policy.Name, policy)
 	binding.Spec.ParamRef = &admissionv1.ParamRef{Selector: &metav1.LabelSelector{}, ParameterNotFoundAction: new(admissionv1.AllowAction)}
 	return []client.Object{policy, binding}
