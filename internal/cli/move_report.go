@@ -99,6 +99,8 @@ func moveSummary(flags moveFlags, report move.Report) []string {
 	if flags.fromFile != "" {
 		return append(lines, "Do not import the moved clusters again: two management clusters would act on the same machines.")
 	}
+	lines = append(lines, "Earlier backups of the source still contain the moved clusters, and a restored one would act on their machines too. "+
+		"Make a new one now, and stop GitOps tools from applying these clusters to the source.")
 	if flags.toFile == "" {
 		return lines
 	}
