@@ -82,10 +82,15 @@ func parseRange(text string) (r Range, _ error) {
 		if isRange {
 			r.Last, _ = netip.ParseAddr(strings.TrimSpace(last))
 		}
-	} else if r = RangeOf(prefix); r.First != prefix.Addr() {
-		return r, fmt.Errorf("%s is ambiguous; write %s for one address, or %s for all", prefix, prefix.Addr(), prefix.Masked())
+	} else {
+		r = RangeOf(prefix)
+		if r.First != prefix.Addr() {
+			return r, fmt.Errorf("%s is ambiguous; write %s for one address, or %s for all", prefix, prefix.Addr(), prefix.Masked())
+		}
 	}
-	if !r.First.Is4() || !r.Last.Is4() || !r.First.IsGlobalUnicast() || !r.Last.IsGlobalUnicast() || r.Last.Less(r.First) {
+	isIPv4 := r.First.Is4() && r.Last.Is4()
+	isUnicast := r.First.IsGlobalUnicast() && r.Last.IsGlobalUnicast()
+	if !isIPv4 || !isUnicast || r.Last.Less(r.First) {
 		return r, fmt.Errorf("%.60q is not a range of IPv4 addresses; write it like 10.0.0.200-10.0.0.220, 10.0.0.192/28 or 10.0.0.200", text)
 	}
 	return r, nil

@@ -157,7 +157,9 @@ func Worst(pods []corev1.Pod, findNode func(string) *corev1.Node) (worst Trouble
 	for i := range pods {
 		pod := &pods[i]
 		ready := podCondition(pod, corev1.PodReady)
-		if ready.Status == corev1.ConditionTrue && pod.DeletionTimestamp == nil || pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
+		serving := ready.Status == corev1.ConditionTrue && pod.DeletionTimestamp == nil
+		ended := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
+		if serving || ended {
 			continue
 		}
 		found := Trouble{Pod: pod.Name, Node: pod.Spec.NodeName, Cause: CauseOf(pod)}

@@ -88,7 +88,11 @@ func (v View) MemberOnNode(node string, addresses ...string) (Member, bool) {
 	}
 	best := Member{}
 	for _, member := range v.Members {
-		if member.Started() && member.Name == node && v.NodeOf(member) == node && (!best.Started() || !best.HasPeerAddress(addresses...) && member.HasPeerAddress(addresses...)) {
+		namedAfterNode := member.Started() && member.Name == node && v.NodeOf(member) == node
+		if !namedAfterNode {
+			continue
+		}
+		if !best.Started() || !best.HasPeerAddress(addresses...) && member.HasPeerAddress(addresses...) {
 			best = member
 		}
 	}
@@ -232,7 +236,8 @@ func (v View) allAtLeast(major, minor int) bool {
 		}
 		first, err := strconv.Atoi(numbers[0])
 		second, bad := strconv.Atoi(numbers[1])
-		if err != nil || bad != nil || first < major || first == major && second < minor {
+		older := first < major || first == major && second < minor
+		if err != nil || bad != nil || older {
 			return false
 		}
 		known = true

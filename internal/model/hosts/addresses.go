@@ -126,7 +126,8 @@ func (n Network) ofHosts(cluster *clusterv1.Cluster, site string) (uses, subnets
 				continue
 			}
 			uses = append(uses, usesOf(by, prefix.Addr().String())...)
-			if whole := (use{addons.RangeOf(prefix), prefix.Masked().String()}); prefix.Bits() < 31 {
+			if prefix.Bits() < 31 {
+				whole := use{addons.RangeOf(prefix), prefix.Masked().String()}
 				uses = append(uses, usesOf("the first or last address of the subnet "+whole.by, whole.First.String(), whole.Last.String())...)
 				subnets = append(subnets, whole)
 			}

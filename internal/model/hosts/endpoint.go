@@ -57,7 +57,8 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 	}
 	address, err := netip.ParseAddr(endpoint.Host)
 	ofHost, named := infrastructure.EndpointType == hostsv1.EndpointHost, infrastructure.EndpointType == hostsv1.EndpointName
-	if !ofHost && !named && (err != nil || !address.Is4() || !address.IsGlobalUnicast()) {
+	isUnicastIPv4 := err == nil && address.Is4() && address.IsGlobalUnicast()
+	if !ofHost && !named && !isUnicastIPv4 {
 		return fmt.Sprintf("a virtual IP must be an IPv4 address of the hosts' network, not %q; "+
 			"for a load balancer set spec.endpointType to LoadBalancer, or to Name for the control planes' own addresses",
 			endpoint.Host)
@@ -83,7 +84,8 @@ func takenAddress(address netip.Addr, all []hostsv1.Host) string {
 		if all[i].Spec.Address == address.String() || network.Addr() == address {
 			return fmt.Sprintf("%s is the address of Host %s; %s", address, all[i].Name, VirtualIPMustBeFree)
 		}
-		if network.Contains(address) && network.Bits() < 31 && (address == network.Masked().Addr() || !network.Contains(address.Next())) {
+		firstOrLast := address == network.Masked().Addr() || !network.Contains(address.Next())
+		if network.Contains(address) && network.Bits() < 31 && firstOrLast {
 			return fmt.Sprintf("%s is the first or last address of the network %s; choose another", address, network.Masked())
 		}
 	}

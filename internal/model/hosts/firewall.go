@@ -53,12 +53,18 @@ func NotAdmitting(cluster *clusterv1.Cluster, own *hostsv1.Host, all []hostsv1.H
 		return own.Name
 	}
 	for _, host := range Serving(all, cluster.Name) {
-		if len(host.Status.AdmittedNodes) > 0 && lacks(&host) && !metav1.HasAnnotation(host.ObjectMeta, clusterv1.PausedAnnotation) &&
-			conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionTrue) && !slices.ContainsFunc(host.Status.Findings, keepsOldRules) {
+		if len(host.Status.AdmittedNodes) > 0 && lacks(&host) && canGetRules(&host) {
 			name = max(name, host.Name)
 		}
 	}
 	return name
+}
+
+// canGetRules reports whether the controller can bring the firewall rules of a Host up to date.
+func canGetRules(host *hostsv1.Host) bool {
+	paused := metav1.HasAnnotation(host.ObjectMeta, clusterv1.PausedAnnotation)
+	reachable := conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionTrue)
+	return !paused && reachable && !slices.ContainsFunc(host.Status.Findings, keepsOldRules)
 }
 
 // RulesNotWritten begins the finding of a Host whose firewall refuses them.

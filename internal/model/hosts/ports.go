@@ -83,7 +83,9 @@ func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv
 		if trial.From == "" {
 			from = "outside, on the way that SSH takes"
 		}
-		if works || trial.From == "" && (several || host.Spec.Claim != nil || host.Spec.Jump != nil || !slices.Contains(trial.Closed, 6443)) {
+		onlyHost := !several && host.Spec.Claim == nil && host.Spec.Jump == nil
+		blocksAPIServer := onlyHost && slices.Contains(trial.Closed, 6443)
+		if works || trial.From == "" && !blocksAPIServer {
 			report = f.warn
 		}
 		ports, source := portsText(trial.Closed), NodeAddress(facts.System).Masked()

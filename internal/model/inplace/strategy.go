@@ -41,7 +41,8 @@ func StrategyOf(owner metav1.Object) (Strategy, error) {
 func misspelledKey(annotations map[string]string) (first string) {
 	for key, value := range annotations {
 		similar := strings.HasPrefix(key, "slipway") || strings.HasSuffix(key, "update-strategy")
-		if strategy := Strategy(value); similar && (strategy == Only || strategy == IfPossible) && (first == "" || key < first) {
+		asksForInPlace := Strategy(value) == Only || Strategy(value) == IfPossible
+		if similar && asksForInPlace && (first == "" || key < first) {
 			first = key
 		}
 	}

@@ -30,7 +30,8 @@ const defaultReplicas = 1
 func AutoscalerReplicas(object metav1.Object, have int32, before *int32) (count int32, differs bool) {
 	low, errLow := strconv.ParseInt(object.GetAnnotations()[clusterv1.AutoscalerMinSizeAnnotation], 10, 32)
 	high, errHigh := strconv.ParseInt(object.GetAnnotations()[clusterv1.AutoscalerMaxSizeAnnotation], 10, 32)
-	if errLow != nil || errHigh != nil || low < 0 || high < low || low > clusterv1.MaxReplicas {
+	validBounds := low >= 0 && low <= high && low <= clusterv1.MaxReplicas
+	if errLow != nil || errHigh != nil || !validBounds {
 		return have, false
 	}
 	// These clients own the default too, and record no manifest. A number below the minimum is hardly their choice.

@@ -106,7 +106,8 @@ func deletionPriority(machine *clusterv1.Machine) int {
 // that is known to fail without that connection is not unreachable.
 func Unreachable(machine *clusterv1.Machine) bool {
 	node := conditions.Find(machine.Status.Conditions, clusterv1.NodeHealthyCondition)
-	if node == nil || node.Status != metav1.ConditionUnknown || conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionFalse) {
+	unknown := node != nil && node.Status == metav1.ConditionUnknown
+	if !unknown || conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionFalse) {
 		return false
 	}
 	return node.Reason == clusterv1.ConnectionDownReason || node.Reason == clusterv1.InspectionFailedReason && machine.Status.NodeRef.IsDefined()

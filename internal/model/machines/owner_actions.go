@@ -53,8 +53,10 @@ func RecordReplicas(kind schema.GroupVersionKind, object metav1.Object, replicas
 		recorded[UnownedReplicasAnnotation] = "true"
 	}
 	current := object.GetAnnotations()
-	if current[clusterv1.AutoscalerMinSizeAnnotation] == "" ||
-		current[clusterv1.DesiredReplicasAnnotation] == recorded[clusterv1.DesiredReplicasAnnotation] && current[UnownedReplicasAnnotation] == recorded[UnownedReplicasAnnotation] {
+	autoscaled := current[clusterv1.AutoscalerMinSizeAnnotation] != ""
+	upToDate := current[clusterv1.DesiredReplicasAnnotation] == recorded[clusterv1.DesiredReplicasAnnotation] &&
+		current[UnownedReplicasAnnotation] == recorded[UnownedReplicasAnnotation]
+	if !autoscaled || upToDate {
 		return nil
 	}
 	intent := plan.IntentFor(kind, object)

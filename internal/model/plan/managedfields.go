@@ -218,7 +218,8 @@ func unquote(text []byte) (string, error) {
 // Manages reports whether a field manager states a field of an object by server-side apply.
 func Manages(object Object, manager string, path ...string) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		if entry.Manager != manager || entry.Operation != metav1.ManagedFieldsOperationApply || entry.Subresource != "" || entry.FieldsV1 == nil {
+		appliedByManager := entry.Manager == manager && entry.Operation == metav1.ManagedFieldsOperationApply
+		if !appliedByManager || entry.Subresource != "" || entry.FieldsV1 == nil {
 			return false
 		}
 		fields := map[string]any{}

@@ -152,9 +152,10 @@ func RedactText(text string, object *unstructured.Unstructured) string {
 	const minPart, minUnquoted = 4, 8
 	text = quotedText.ReplaceAllStringFunc(text, func(quoted string) string {
 		part, err := strconv.Unquote(quoted)
-		if err != nil || part == object.GetName() || !slices.ContainsFunc(secrets, func(secret string) bool {
+		reveals := func(secret string) bool {
 			return part == secret || len(part) >= minPart && strings.Contains(secret, part)
-		}) {
+		}
+		if err != nil || part == object.GetName() || !slices.ContainsFunc(secrets, reveals) {
 			return quoted
 		}
 		return Redacted

@@ -26,8 +26,8 @@ import (
 // Selects reports whether settings are for a Cluster.
 func Selects(object *configv1.ClusterSettings, cluster *clusterv1.Cluster) bool {
 	spec := &object.Spec
-	if object.Namespace != cluster.Namespace || spec.ClusterName != "" && spec.ClusterName != cluster.Name ||
-		!selectsClass(spec.ClassName, cluster.Spec.Topology.ClassRef.Name) || Removed(object) != "" {
+	nameMatches := object.Namespace == cluster.Namespace && (spec.ClusterName == "" || spec.ClusterName == cluster.Name)
+	if !nameMatches || !selectsClass(spec.ClassName, cluster.Spec.Topology.ClassRef.Name) || Removed(object) != "" {
 		return false
 	}
 	selector, err := metav1.LabelSelectorAsSelector(cmp.Or(spec.ClusterSelector, &metav1.LabelSelector{}))

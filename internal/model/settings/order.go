@@ -39,7 +39,8 @@ func EditedUntil(object metav1.Object, now time.Time, delay time.Duration) (unti
 			continue
 		}
 		end := entry.Time.Add(delay)
-		if end.After(now) && end.After(until) && end.Sub(now) <= 2*delay && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:spec"`)) {
+		recent := end.After(now) && end.Sub(now) <= 2*delay
+		if recent && end.After(until) && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:spec"`)) {
 			until = end
 		}
 	}

@@ -177,8 +177,9 @@ func (r *remarks) check(field string, value Value) {
 	for _, owner := range r.owners {
 		applies := field == effective.Strategy || field == effective.SafeDefaults && owner.IsControlPlane()
 		// The annotation for safe defaults comes from the class, and a file that agrees with it has lost nothing.
-		if own := effective.Of(owner).Texts()[field]; applies && (field == effective.Strategy || own.Value != value.Text) &&
-			overridden(own, owner.Kind+"/"+owner.GetName()) && field == effective.SafeDefaults {
+		own := effective.Of(owner).Texts()[field]
+		competes := applies && (field == effective.Strategy || own.Value != value.Text)
+		if competes && overridden(own, owner.Kind+"/"+owner.GetName()) && field == effective.SafeDefaults {
 			return
 		}
 	}

@@ -66,7 +66,9 @@ func classDefaults(cluster *clusterv1.Cluster) Values {
 		values[effective.Addons], values[effective.ClosePorts] = of("storage,metrics"), of("true")
 	}
 	// The endpoint of a running Cluster cannot change, so an edit of the variable must not switch its encryption.
-	if _, recorded := Recorded(cluster)[namedEndpoint]; recorded && !isNew || builtin.HasNamedEndpoint(cluster) && (isNew || !HasRecord(cluster)) {
+	_, recorded := Recorded(cluster)[namedEndpoint]
+	variableDecides := isNew || !HasRecord(cluster)
+	if recorded && !isNew || variableDecides && builtin.HasNamedEndpoint(cluster) {
 		values[namedEndpoint] = of(string(hostsv1.EndpointName))
 		values[effective.Addons], values[effective.NodeAddresses], values[effective.Encrypt] = of("storage,load-balancer,metrics"), of("true"), of("true")
 	}

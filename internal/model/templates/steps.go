@@ -106,7 +106,8 @@ func (in *inserter) list(list *parse.ListNode) {
 	nodes := make([]parse.Node, 0, len(list.Nodes))
 	for _, node := range list.Nodes {
 		in.statement(node)
-		if at := node.Position(); node.Type() == parse.NodeTemplate && in.loops > 0 {
+		if node.Type() == parse.NodeTemplate && in.loops > 0 {
+			at := node.Position()
 			nodes = append(nodes, action(at, depthFunction, in.loops), node, action(at, depthFunction, -in.loops))
 		} else {
 			nodes = append(nodes, node)

@@ -22,8 +22,9 @@ const FrozenAnnotation = "slipway.dev/patch-annotations"
 func visibleAnnotations(input Input) map[string]string {
 	visible := frozenAnnotations(input)
 	for name, value := range input.Cluster.Annotations {
-		if !keys.Annotation(name).IsOn(clusterv1.ClusterKind) && !slices.Contains(moveAnnotations, name) &&
-			name != corev1.LastAppliedConfigAnnotation && name != runtimev1.PendingHooksAnnotation {
+		isOurs := keys.Annotation(name).IsOn(clusterv1.ClusterKind) || slices.Contains(moveAnnotations, name)
+		isBookkeeping := name == corev1.LastAppliedConfigAnnotation || name == runtimev1.PendingHooksAnnotation
+		if !isOurs && !isBookkeeping {
 			visible[name] = value
 		}
 	}

@@ -71,7 +71,9 @@ func setItem(list []any, pointer []string, value any, mustExist bool) ([]any, er
 		return append(list, value), nil
 	}
 	index, err := strconv.Atoi(pointer[0])
-	if err != nil || index < 0 || index > len(list) || index == len(list) && (mustExist || len(pointer) > 1) {
+	exists := index >= 0 && index < len(list)
+	appends := index == len(list) && !mustExist && len(pointer) <= 1
+	if err != nil || !exists && !appends {
 		return nil, fmt.Errorf("a list of %d items has no item %s", len(list), pointer[0])
 	}
 	switch {

@@ -164,7 +164,8 @@ func (p *patcher) isEnabled(condition string, values map[string]any) (bool, erro
 	}
 	text, err := p.evaluate("enabledIf", condition, values)
 	text = strings.TrimSpace(text)
-	if err != nil || p.earlierRules || text == "true" || text == "false" || text == "" {
+	obvious := text == "true" || text == "false" || text == ""
+	if err != nil || p.earlierRules || obvious {
 		return text == "true", err
 	}
 	// The output is YAML, in which True and yes are true as well. Any other text is false.

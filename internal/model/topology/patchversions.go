@@ -27,7 +27,8 @@ func patchVersion(class *clusterv1.ClusterClass, template *unstructured.Unstruct
 			}
 		}
 	}
-	if len(selected) == 0 && referenced != template.GetAPIVersion() && HasExternalPatches(class) && isConvertible(template.GroupVersionKind().GroupKind()) {
+	onlyExternalPatches := len(selected) == 0 && HasExternalPatches(class)
+	if referenced != template.GetAPIVersion() && onlyExternalPatches && isConvertible(template.GroupVersionKind().GroupKind()) {
 		return referenced
 	}
 	switch {

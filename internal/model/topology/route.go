@@ -37,7 +37,8 @@ func (n nextStep) route(current string, path, stops []string) Route {
 		if i > 0 {
 			route.ControlPlaneUpgrades = append(route.ControlPlaneUpgrades, hooks.UpgradeStep{Version: version})
 		}
-		if workers != "" && workers != version && (i == len(path) || tooOld(workers, path[i]) || slices.Contains(stops, version)) {
+		workersLag := workers != "" && workers != version
+		if workersLag && (i == len(path) || tooOld(workers, path[i]) || slices.Contains(stops, version)) {
 			workers, route.WorkersUpgrades = version, append(route.WorkersUpgrades, hooks.UpgradeStep{Version: version})
 		}
 	}

@@ -21,7 +21,8 @@ const currentRules = "2"
 // A Cluster that was created by rules 1 keeps them as long as they give other objects, because these would replace its machines.
 func Compute(input Input) (Objects, error) {
 	objects, err := computeByRules(input, false)
-	if existing := input.Existing.ControlPlane; mayHaveEarlierRules(input) {
+	if mayHaveEarlierRules(input) {
+		existing := input.Existing.ControlPlane
 		earlier, earlierErr := computeByRules(input, true)
 		advice := fmt.Sprintf("this Cluster keeps the patch rules with which it was created; to get the results of Cluster API, which may replace machines: kubectl annotate -n %s %s/%s %s=%s",
 			existing.GetNamespace(), strings.ToLower(existing.GetKind()), existing.GetName(), RulesAnnotation, currentRules)

@@ -199,7 +199,10 @@ func isNumberAt(s *structuralschema.Structural, path string) bool {
 	for _, name := range strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' }) {
 		if property, exists := s.Properties[name]; exists {
 			s = &property
-		} else if s = s.Items; s == nil {
+		} else {
+			s = s.Items
+		}
+		if s == nil {
 			return false
 		}
 	}

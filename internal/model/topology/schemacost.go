@@ -126,9 +126,10 @@ func (w *weights) charge(value any, budget *schemaBudget) bool {
 		budget.defaultedBytes -= sizeOf(value)
 	}
 	budget.steps -= valueSteps
-	if items, _ := value.([]any); w.perByte > 0 || w.uniqueItems {
+	if w.perByte > 0 || w.uniqueItems {
 		perByte := w.perByte
 		if w.uniqueItems {
+			items, _ := value.([]any)
 			perByte += len(items)
 		}
 		budget.steps -= perByte * sizeOf(value)

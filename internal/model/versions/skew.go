@@ -64,7 +64,8 @@ func Between(from, to *version.Version, known []string) (path []string, missing 
 		name := ""
 		for _, text := range known {
 			candidate, err := Parse(text)
-			if err == nil && candidate.Major() == from.Major() && candidate.Minor() == from.Minor()+1 && (newest == nil || !candidate.LessThan(newest)) {
+			ofNextMinor := err == nil && candidate.Major() == from.Major() && candidate.Minor() == from.Minor()+1
+			if ofNextMinor && (newest == nil || !candidate.LessThan(newest)) {
 				newest, name = candidate, Full(text)
 			}
 		}

@@ -205,7 +205,9 @@ func networkAgents(pods []corev1.Pod) []corev1.Pod {
 
 func where(pods []corev1.Pod, matches func(*corev1.Pod) bool) (found []corev1.Pod) {
 	for i := range pods {
-		if pod := &pods[i]; pod.DeletionTimestamp == nil && pod.Status.Phase != corev1.PodFailed && pod.Status.Phase != corev1.PodSucceeded && matches(pod) {
+		pod := &pods[i]
+		ended := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
+		if pod.DeletionTimestamp == nil && !ended && matches(pod) {
 			found = append(found, *pod)
 		}
 	}

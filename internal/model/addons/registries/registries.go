@@ -191,7 +191,8 @@ func parseEndpoint(text string) *url.URL {
 		text = "https://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || len(text) > 500 || u.Scheme != "https" && u.Scheme != "http" || !isHost(u.Host) || strings.ContainsAny(text, "@?#") {
+	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	if !isHTTP || len(text) > 500 || !isHost(u.Host) || strings.ContainsAny(text, "@?#") {
 		return nil
 	}
 	u.Path = strings.TrimRight(u.Path, "/")

@@ -66,8 +66,8 @@ func (e *encryption) entryFor(resource string) *encryptedKinds {
 func serverPatches(spec bootstrapv1.KubeadmConfigSpec) (text string) {
 	for _, file := range spec.Files {
 		folder := path.Dir(file.Path)
-		if strings.HasPrefix(path.Base(file.Path), "kube-apiserver") &&
-			(folder == path.Clean(spec.InitConfiguration.Patches.Directory) || folder == path.Clean(spec.JoinConfiguration.Patches.Directory)) {
+		isPatch := folder == path.Clean(spec.InitConfiguration.Patches.Directory) || folder == path.Clean(spec.JoinConfiguration.Patches.Directory)
+		if isPatch && strings.HasPrefix(path.Base(file.Path), "kube-apiserver") {
 			text += string(Decode([]byte(file.Content), file.Encoding))
 		}
 	}

@@ -55,7 +55,10 @@ func (j *judge) localEndpoint(at string, spec bootstrapv1.APIEndpoint) {
 		}
 	}
 	services, _ := parseNetworks(ServicesPath, j.Network.ServiceCIDRs)
-	if ip := utilsnet.ParseIPSloppy(address); len(services) > 0 && ip != nil && !ip.IsLoopback() && !ip.IsUnspecified() && (ip.To4() != nil) != services[0].Addr().Is4() {
+	ip := utilsnet.ParseIPSloppy(address)
+	isSpecific := ip != nil && !ip.IsLoopback() && !ip.IsUnspecified()
+	ofOtherFamily := len(services) > 0 && (ip.To4() != nil) != services[0].Addr().Is4()
+	if isSpecific && ofOtherFamily {
 		j.findings = append(j.findings, Finding{at + ".advertiseAddress", address,
 			fmt.Sprintf("is of another IP family than the first network of Services, %s, and kube-apiserver does not start; use the same family for both", services[0])})
 	}

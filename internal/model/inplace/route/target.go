@@ -115,7 +115,8 @@ func isAdded(object *contract.Object, field string) bool {
 	for _, entry := range object.GetManagedFields() {
 		var fields map[string]map[string]json.RawMessage
 		ofOwner := strings.HasPrefix(entry.Manager, "slipway") || strings.HasPrefix(entry.Manager, "capi-")
-		if ofOwner && entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) == nil && fields["f:spec"]["f:"+field] != nil {
+		parsed := ofOwner && entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) == nil
+		if parsed && fields["f:spec"]["f:"+field] != nil {
 			return false
 		}
 	}

@@ -170,7 +170,8 @@ func checkCall(call ast.CallExpr) (err error) {
 		if argument.Kind() != ast.LiteralKind || err != nil {
 			continue
 		}
-		if text := fmt.Sprint(argument.AsLiteral().Value()); i == 1 {
+		text := fmt.Sprint(argument.AsLiteral().Value())
+		if i == 1 {
 			err = checkStatus(text)
 		} else if function == hasConditionSince && i > 1 && i == len(arguments)-1 {
 			_, err = parseDuration(text)

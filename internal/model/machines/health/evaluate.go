@@ -91,7 +91,8 @@ func binding(function string) func(...ref.Val) ref.Val {
 		}
 		var duration time.Duration
 		var err error
-		if last := len(texts) - 1; function == hasConditionSince {
+		if function == hasConditionSince {
+			last := len(texts) - 1
 			duration, err = parseDuration(texts[last])
 			texts = texts[:last]
 		}

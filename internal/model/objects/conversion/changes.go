@@ -40,7 +40,9 @@ func Warnings(before, after *unstructured.Unstructured) []string {
 	var ignored, renamed []string
 	for _, c := range form.changes("", "") {
 		values := valuesAt(after.Object, c.old)
-		if !strings.HasPrefix(c.old, "spec.") || len(values) == 0 || before != nil && reflect.DeepEqual(values, valuesAt(before.Object, c.old)) {
+		setInSpec := strings.HasPrefix(c.old, "spec.") && len(values) > 0
+		changed := setInSpec && (before == nil || !reflect.DeepEqual(values, valuesAt(before.Object, c.old)))
+		if !changed {
 			continue
 		}
 		if c.stored == "" {
@@ -58,7 +60,9 @@ func valuesAt(from object, path string) []any {
 	list, rest, throughList := strings.Cut(path, "[].")
 	value := get(from, list)
 	if !throughList {
-		if fields, isObject := value.(object); value == nil || value == "" || value == false || isObject && len(fields) == 0 {
+		fields, isObject := value.(object)
+		isZero := value == nil || value == "" || value == false
+		if isZero || isObject && len(fields) == 0 {
 			return nil
 		}
 		return []any{value}
@@ -80,7 +84,8 @@ func oldPath(changes []change, stored string) string {
 	var best change
 	for _, c := range changes {
 		rest, found := strings.CutPrefix(general, c.stored)
-		if found && len(c.stored) > len(best.stored) && (rest == "" || rest[0] == '.' || rest[0] == '[') {
+		containsField := found && (rest == "" || rest[0] == '.' || rest[0] == '[')
+		if containsField && len(c.stored) > len(best.stored) {
 			best = c
 		}
 	}

@@ -27,7 +27,8 @@ var ownKinds = []string{"KubeadmControlPlane", "KubeadmConfig", "ClusterResource
 func ServedVersion(reference metav1.OwnerReference) string {
 	core := clusterv1.GroupVersion
 	group, version, _ := strings.Cut(reference.APIVersion, "/")
-	if strings.HasPrefix(version, "v1alpha") && (group == core.Group || strings.HasSuffix(group, "."+core.Group) && slices.Contains(ownKinds, reference.Kind)) {
+	isOwnKind := group == core.Group || strings.HasSuffix(group, "."+core.Group) && slices.Contains(ownKinds, reference.Kind)
+	if strings.HasPrefix(version, "v1alpha") && isOwnKind {
 		return group + "/" + core.Version
 	}
 	return reference.APIVersion

@@ -25,8 +25,8 @@ func OfSettings(before, after metav1.Object, services func() ([]corev1.Service, 
 	}
 	had, _ := addons.ParseRanges(addons.Addresses(before))
 	left, invalid := addons.ParseRanges(addons.Addresses(after))
-	if slices.ContainsFunc(list, func(loss plan.Loss) bool { return loss.Name == addons.LoadBalancer }) ||
-		addons.Selected(before, addons.LoadBalancer) && addons.OnNodeAddresses(after) {
+	losesLoadBalancer := slices.ContainsFunc(list, func(loss plan.Loss) bool { return loss.Name == addons.LoadBalancer })
+	if losesLoadBalancer || addons.Selected(before, addons.LoadBalancer) && addons.OnNodeAddresses(after) {
 		left = nil
 	} else if invalid != nil || !addons.Selected(before, addons.LoadBalancer) { // without valid addresses, the controller keeps the pool
 		return list

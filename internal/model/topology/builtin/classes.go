@@ -99,8 +99,8 @@ func AllowName(class *clusterv1.ClusterClass) int {
 	name := clusterv1.JSON{Raw: []byte(strconv.Quote(string(hostsv1.EndpointName)))}
 	for i := range class.Spec.Variables {
 		values := &class.Spec.Variables[i].Schema.OpenAPIV3Schema.Enum
-		if class.Name == Hosts && class.Spec.Variables[i].Name == "endpointType" && len(*values) > 0 &&
-			!slices.ContainsFunc(*values, func(value clusterv1.JSON) bool { return bytes.Equal(value.Raw, name.Raw) }) {
+		listsEndpointTypes := class.Name == Hosts && class.Spec.Variables[i].Name == "endpointType" && len(*values) > 0
+		if listsEndpointTypes && !slices.ContainsFunc(*values, func(value clusterv1.JSON) bool { return bytes.Equal(value.Raw, name.Raw) }) {
 			*values = append(*values, name)
 			return i
 		}

@@ -47,8 +47,8 @@ func PolicyOf(policies []storagev1.VolumePolicy, cluster metav1.Object) (oldest 
 	for i := range policies {
 		policy := &policies[i]
 		selector, err := metav1.LabelSelectorAsSelector(&policy.Spec.ClusterSelector)
-		if err == nil && policy.Namespace == cluster.GetNamespace() && selector.Matches(labels.Set(cluster.GetLabels())) &&
-			(oldest == nil || cmp.Or(lifecycle.CompareCreated(policy, oldest), cmp.Compare(policy.Name, oldest.Name)) < 0) {
+		selects := err == nil && policy.Namespace == cluster.GetNamespace() && selector.Matches(labels.Set(cluster.GetLabels()))
+		if selects && (oldest == nil || cmp.Or(lifecycle.CompareCreated(policy, oldest), cmp.Compare(policy.Name, oldest.Name)) < 0) {
 			oldest = policy
 		}
 	}
