@@ -138,8 +138,10 @@ func neededRights(known *runtime.Scheme, options cli.ControllerOptions) ([]autho
 		if rule.APIGroups[0] == hostsv1.GroupVersion.Group && options.Disabled.Has(cli.PartHosts) {
 			continue
 		}
-		if rule.APIGroups[0] == maintenancev1.GroupVersion.Group && options.Disabled.Has(partMaintenance) ||
-			rule.APIGroups[0] == configv1.GroupVersion.Group && options.Disabled.Has(partSettings) {
+		group := rule.APIGroups[0]
+		ofDisabledPart := group == maintenancev1.GroupVersion.Group && options.Disabled.Has(partMaintenance) ||
+			group == configv1.GroupVersion.Group && options.Disabled.Has(partSettings)
+		if ofDisabledPart {
 			continue
 		}
 		for _, resource := range rule.Resources {

@@ -45,7 +45,9 @@ func (r runner) readTable(l *list) (table, error) {
 	rows := map[string]row{}
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
-		if len(fields) == 0 || fields[0][0] == '#' || fields[0] == "NAME" || len(fields) == 2 && fields[1] == never {
+		isRow := len(fields) > 0 && fields[0][0] != '#' && fields[0] != "NAME"
+		neverRan := len(fields) == 2 && fields[1] == never
+		if !isRow || neverRan {
 			continue
 		}
 		read, ended := row{}, ""

@@ -67,7 +67,8 @@ func addPins(pins []pin, file moduleFile, place string) []pin {
 		providesTool := slices.ContainsFunc(file.Tool, func(tool struct{ Path string }) bool {
 			return tool.Path == required.Path || strings.HasPrefix(tool.Path, required.Path+"/")
 		})
-		if required.Indirect && !providesTool || strings.HasPrefix(required.Path, ownModules) || followsKubernetes(required.Path, required.Version, place) {
+		direct := !required.Indirect || providesTool
+		if !direct || strings.HasPrefix(required.Path, ownModules) || followsKubernetes(required.Path, required.Version, place) {
 			continue
 		}
 		same := slices.IndexFunc(pins, func(p pin) bool { return p.name == required.Path && p.version == required.Version })

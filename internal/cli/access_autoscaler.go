@@ -166,8 +166,8 @@ func (t *tool) followAutoscalers(ctx context.Context, source *managementCluster)
 	return func(report move.Report) {
 		for _, result := range report.Results {
 			key := client.ObjectKey{Namespace: result.Root.Namespace, Name: result.Root.Name}
-			if result.State == move.Moved && result.Root.Kind == clusterv1.ClusterKind &&
-				slices.ContainsFunc(users, func(user access.User) bool { return user.Scales == key.String() }) {
+			clusterMoved := result.State == move.Moved && result.Root.Kind == clusterv1.ClusterKind
+			if clusterMoved && slices.ContainsFunc(users, func(user access.User) bool { return user.Scales == key.String() }) {
 				t.warnf("the access of the autoscaler of Cluster %s does not move; with the new management cluster, repeat: %s",
 					key, shell.Command("slipway access autoscaler %s -n %s --output-dir autoscaler", key.Name, key.Namespace))
 			}

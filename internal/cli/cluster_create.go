@@ -317,9 +317,11 @@ func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec crea
 // finishCluster provides the images of the add-ons, and waits for the cluster if requested.
 func (t *tool) finishCluster(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags, p *progress) error {
 	key := client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}
-	if err := t.completeNodeImages(ctx, m, addonsFlags{target: flags.target, from: flags.from}, key, flags.nodeImages); ctx.Err() != nil {
+	err := t.completeNodeImages(ctx, m, addonsFlags{target: flags.target, from: flags.from}, key, flags.nodeImages)
+	if ctx.Err() != nil {
 		return ctx.Err()
-	} else if err != nil {
+	}
+	if err != nil {
 		t.printNote("the cluster starts without add-ons and enforces no NetworkPolicies: %s\nTo try again, repeat the command.", err)
 	}
 	return t.awaitCluster(ctx, m, spec, flags, p, spec.InfrastructureRef())

@@ -48,7 +48,11 @@ var leadingAPIVersion = regexp.MustCompile(`^v[0-9]+((alpha|beta)[0-9]+)?\.`)
 func kindOfWord(text string) *argumentKind {
 	word, group, qualified := strings.Cut(strings.ToLower(text), ".")
 	for _, kind := range argumentKinds {
-		if slices.Contains(kind.words, word) && (!qualified || group != "" && leadingAPIVersion.ReplaceAllString(group, "") == kind.group) {
+		if !slices.Contains(kind.words, word) {
+			continue
+		}
+		sameGroup := group != "" && leadingAPIVersion.ReplaceAllString(group, "") == kind.group
+		if !qualified || sameGroup {
 			return kind
 		}
 	}
@@ -108,7 +112,8 @@ func acceptKinds(command *cobra.Command) {
 	validate, fromFlags := command.Args, addNameFlags(command, kind)
 	convertArguments(command, func(arguments []string) (_ []string, err error) {
 		// A line that is valid as it is keeps its meaning: "addons enable cluster metrics" is for a cluster with the name "cluster".
-		if !inPath && len(arguments) > 1 && kindOfWord(arguments[0]) == kind && (repeated || validate(command, arguments) != nil) {
+		startsWithKind := !inPath && len(arguments) > 1 && kindOfWord(arguments[0]) == kind
+		if startsWithKind && (repeated || validate(command, arguments) != nil) {
 			arguments = arguments[1:]
 		}
 		arguments = slices.Concat(fromFlags(), arguments)

@@ -39,7 +39,8 @@ func (t *tool) provideBundles(ctx context.Context, m *managementCluster, need bu
 		return err
 	}
 	if reachesControllers {
-		if outdated := t.noteOutdatedBundles(need); !need.dryRun {
+		outdated := t.noteOutdatedBundles(need)
+		if !need.dryRun {
 			builds = append(builds, outdated...)
 		}
 	}

@@ -100,7 +100,9 @@ func (m *managementCluster) memoryClusterCommand(ctx context.Context, homes []st
 	const name = "tryout"
 	for _, home := range homes {
 		state, err := standalone.Status(ctx, home)
-		if err != nil || !state.Ready || !state.Healthy || m.id == "" || state.ManagementClusterID != m.id || !state.SameBuild() {
+		works := err == nil && state.Ready && state.Healthy
+		isThisCluster := works && m.id != "" && state.ManagementClusterID == m.id
+		if !isThisCluster || !state.SameBuild() {
 			continue
 		}
 		if err := m.client.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceDefault, Name: name}, &clusterv1.Cluster{}); !apierrors.IsNotFound(err) {

@@ -76,8 +76,9 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 func (m *managementCluster) permittedKinds(ctx context.Context, kinds []schema.GroupVersionKind, namespace string) ([]schema.GroupVersionKind, error) {
 	var permitted []schema.GroupVersionKind
 	for _, kind := range append(slices.Clone(kinds), clustertree.EventKind) {
-		if kind == clustertree.EventKind || strings.HasSuffix(kind.Kind, clusterv1.MachinePoolKind) || clustertree.IsOfCharts(kind.Kind) ||
-			kind.Group == windows.PolicyKind.Group || kind.Group == settings.Kind.Group {
+		optional := kind == clustertree.EventKind || strings.HasSuffix(kind.Kind, clusterv1.MachinePoolKind) || clustertree.IsOfCharts(kind.Kind) ||
+			kind.Group == windows.PolicyKind.Group || kind.Group == settings.Kind.Group
+		if optional {
 			list := &unstructured.UnstructuredList{}
 			list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 			if err := m.client.List(ctx, list, client.InNamespace(namespace), client.Limit(1)); apierrors.IsForbidden(err) {

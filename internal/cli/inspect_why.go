@@ -163,7 +163,8 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 		if e.InProgress(now) {
 			title = "In progress: "
 		}
-		if cause := title + phrase.OneLine(e.RootCause); width == 0 {
+		cause := title + phrase.OneLine(e.RootCause)
+		if width == 0 {
 			line("%s", cause)
 		} else {
 			text.WriteString(strings.TrimPrefix(indentForeignText(cause, width), margin))

@@ -248,7 +248,9 @@ func describePatch(action *Action, target plan.Ref, applied plan.Patch) {
 			action.Verb, action.Detail = "let join", false
 		}
 	}
-	if target.Cluster.Name != "" && target.Kind != nodeKind.Kind && target.Kind != secretKind.Kind && strings.HasPrefix(action.Subject, "KubeadmControlPlane ") {
+	inWorkloadCluster := target.Cluster.Name != ""
+	isNodeOrSecret := target.Kind == nodeKind.Kind || target.Kind == secretKind.Kind
+	if inWorkloadCluster && !isNodeOrSecret && strings.HasPrefix(action.Subject, "KubeadmControlPlane ") {
 		action.Verb, action.Detail = "update", false
 	}
 }

@@ -110,10 +110,11 @@ func (c workloadClient) scopeByDefinition(kind schema.GroupVersionKind) (namespa
 		spec, _ := definition.Object["spec"].(map[string]any)
 		names, _ := spec["names"].(map[string]any)
 		versions, _ := spec["versions"].([]any)
-		if spec["group"] == kind.Group && names["kind"] == kind.Kind && slices.ContainsFunc(versions, func(item any) bool {
+		servesVersion := func(item any) bool {
 			version, _ := item.(map[string]any)
 			return version["name"] == kind.Version && version["served"] == true
-		}) {
+		}
+		if spec["group"] == kind.Group && names["kind"] == kind.Kind && slices.ContainsFunc(versions, servesVersion) {
 			return spec["scope"] == string(apiextensionsv1.NamespaceScoped), nil
 		}
 	}

@@ -32,9 +32,10 @@ func (s *Simulator) withCanaryWarnings(warnings []string, dryRuns []DryRunResult
 			limits = waves.ParseLimits("", policy.Spec.PatchVersions.ChangeFirst, 1)
 			concerns = func(cluster *clusterv1.Cluster) bool { return windows.Selects(policy, cluster) }
 		}
-		if limits.First == nil || limits.First.Empty() || slices.ContainsFunc(s.clusterObjects(), func(cluster *clusterv1.Cluster) bool {
+		isCanary := func(cluster *clusterv1.Cluster) bool {
 			return concerns(cluster) && limits.First.Matches(labels.Set(cluster.Labels))
-		}) {
+		}
+		if limits.First == nil || limits.First.Empty() || slices.ContainsFunc(s.clusterObjects(), isCanary) {
 			continue
 		}
 		if warning := run.After.GetKind() + " " + key.String() + ": " + waves.NoCanary(limits); !slices.Contains(warnings, warning) {

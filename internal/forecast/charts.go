@@ -158,7 +158,8 @@ func isPartOf(chart *helmv1.HelmChartProxy, object *unstructured.Unstructured) b
 func (r *chartRun) prepare(ctx context.Context, chart *helmv1.HelmChartProxy, written bool) {
 	stored := r.Store.Find(charts.ChartKind.GroupKind(), client.ObjectKeyFromObject(chart)).DeepCopy()
 	metadata := metav1.ObjectMeta{Annotations: stored.GetAnnotations()}
-	if _, known := charts.ResolvedOf(chart); !written {
+	_, known := charts.ResolvedOf(chart)
+	if !written {
 		delete(metadata.Annotations, waves.MaxChangingAnnotation)
 		delete(metadata.Annotations, waves.FirstAnnotation)
 		delete(metadata.Annotations, waves.MinHealthyAnnotation)
@@ -222,8 +223,11 @@ func (r *chartRun) warnOfRemovals(chart *helmv1.HelmChartProxy, steps []*release
 			continue
 		}
 		for _, cluster := range r.question.DryRuns {
-			if cluster.Before != nil && cluster.After.GetKind() == clusterv1.ClusterKind &&
-				charts.Selects(old, cluster.Before) && !charts.Selects(old, cluster.After) && charts.Selects(chart, cluster.After) {
+			if cluster.Before == nil || cluster.After.GetKind() != clusterv1.ClusterKind {
+				continue
+			}
+			leavesOldSelector := charts.Selects(old, cluster.Before) && !charts.Selects(old, cluster.After)
+			if leavesOldSelector && charts.Selects(chart, cluster.After) {
 				relabeled = append(relabeled, cluster.After.GetName())
 			}
 		}

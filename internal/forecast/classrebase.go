@@ -20,7 +20,8 @@ func Rebases(dryRuns []DryRunResult) (classes, clusters []types.NamespacedName) 
 			continue
 		}
 		before, after := &clusterv1.Cluster{}, &clusterv1.Cluster{}
-		if fromUnstructured(run.Before, before) && fromUnstructured(run.After, after) && before.Spec.Topology.IsDefined() && topology.ClassOf(before) != topology.ClassOf(after) {
+		readable := fromUnstructured(run.Before, before) && fromUnstructured(run.After, after)
+		if readable && before.Spec.Topology.IsDefined() && topology.ClassOf(before) != topology.ClassOf(after) {
 			classes, clusters = append(classes, topology.ClassOf(after)), append(clusters, client.ObjectKeyFromObject(after))
 		}
 	}

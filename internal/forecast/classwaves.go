@@ -63,10 +63,11 @@ func (s *Simulator) forecastRollout(ctx context.Context, key types.NamespacedNam
 	if outcome.Kind != plan.Converged {
 		rollout.Stopped, rollout.StoppedIn = outcome.Message, len(rollout.Waves)
 	}
-	if limits := waves.LimitsOf(class, 1); len(rollout.Waves) > 0 && limits.First != nil &&
-		!slices.ContainsFunc(s.clusterObjects(), func(c *clusterv1.Cluster) bool {
-			return topology.ClassOf(c) == key && limits.First.Matches(labels.Set(c.Labels))
-		}) {
+	limits := waves.LimitsOf(class, 1)
+	isCanary := func(c *clusterv1.Cluster) bool {
+		return topology.ClassOf(c) == key && limits.First.Matches(labels.Set(c.Labels))
+	}
+	if len(rollout.Waves) > 0 && limits.First != nil && !slices.ContainsFunc(s.clusterObjects(), isCanary) {
 		rollout.Warning = "ClusterClass " + rollout.Class + ": " + waves.NoCanary(limits)
 	}
 	return rollout, err
@@ -77,7 +78,8 @@ func (s *Simulator) completeWave(class types.NamespacedName) []string {
 	var wave []string
 	for _, stored := range s.Store.All(clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind()) {
 		cluster, ok := s.Store.Typed(stored).(*clusterv1.Cluster)
-		if !ok || !cluster.Spec.Topology.IsDefined() || topology.ClassOf(cluster) != class || cluster.DeletionTimestamp != nil || isPaused(cluster, cluster) {
+		ofClass := ok && cluster.Spec.Topology.IsDefined() && topology.ClassOf(cluster) == class
+		if !ofClass || cluster.DeletionTimestamp != nil || isPaused(cluster, cluster) {
 			continue
 		}
 		if assigned := cluster.Annotations[topology.RevisionAnnotation]; assigned != cluster.Annotations[topology.DoneRevisionAnnotation] {

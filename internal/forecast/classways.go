@@ -31,7 +31,8 @@ func (s *Simulator) chooseWay(ctx context.Context, effect *ClusterEffect, before
 	if strategy == inplace.Replace && !ofWorkers && s.renamesHosts(before, after) {
 		strategy = inplace.IfPossible
 	}
-	if strategy == inplace.Replace || count == 0 || rollout == "OnDelete" || !ofWorkers && after.GetKind() != "KubeadmControlPlane" {
+	canUpdateInPlace := rollout != "OnDelete" && (ofWorkers || after.GetKind() == "KubeadmControlPlane")
+	if strategy == inplace.Replace || count == 0 || !canUpdateInPlace {
 		return false
 	}
 	way := Way{Object: "each control-plane Machine"}

@@ -29,7 +29,9 @@ func (s *Simulator) addPoolMachines(effect *ClusterEffect, written map[plan.Ref]
 		differs := func(prefix string) bool {
 			return slices.ContainsFunc(Diff(before, after).Fields, func(change FieldChange) bool { return strings.HasPrefix(change.Path, prefix) })
 		}
-		if ref.GroupKind() == kind && (differs("spec.template.spec.version") || differs("spec.template.spec.bootstrap") || leavesFailureDomain(before, after)) {
+		poolRollsOut := ref.GroupKind() == kind &&
+			(differs("spec.template.spec.version") || differs("spec.template.spec.bootstrap") || leavesFailureDomain(before, after))
+		if poolRollsOut {
 			pools[key] = true
 		} else if owners := engine.OwnerKeys(after, kind); len(owners) > 0 && differs("spec") {
 			pools[owners[0]] = true

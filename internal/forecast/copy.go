@@ -72,7 +72,8 @@ func ReadCRDs(ctx context.Context, reader client.Reader, kinds []schema.GroupKin
 		}
 		_, _, provides := contract.ServedVersion(crd.Labels)
 		kind := schema.GroupKind{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind}
-		if provides || crd.Spec.Group == clusterGroup || strings.HasSuffix(crd.Spec.Group, "."+clusterGroup) || slices.Contains(kinds, kind) {
+		ofClusterAPI := crd.Spec.Group == clusterGroup || strings.HasSuffix(crd.Spec.Group, "."+clusterGroup)
+		if provides || ofClusterAPI || slices.Contains(kinds, kind) {
 			found = append(found, crd)
 		}
 	}
@@ -139,8 +140,9 @@ func (s *Simulator) copyManagementObjects(ctx context.Context, source Source, cr
 		}
 	}
 	// Roles for clusters of other providers need not name the kinds for hosts.
-	if hostsRefused != nil && (slices.ContainsFunc(source.Kinds, func(kind schema.GroupKind) bool { return kind.Group == hostsv1.GroupVersion.Group }) ||
-		slices.ContainsFunc(s.clusterObjects(), func(c *clusterv1.Cluster) bool { return refersTo(c.Spec.InfrastructureRef, hostClusterKind) })) {
+	isHostKind := func(kind schema.GroupKind) bool { return kind.Group == hostsv1.GroupVersion.Group }
+	runsOnHosts := func(c *clusterv1.Cluster) bool { return refersTo(c.Spec.InfrastructureRef, hostClusterKind) }
+	if hostsRefused != nil && (slices.ContainsFunc(source.Kinds, isHostKind) || slices.ContainsFunc(s.clusterObjects(), runsOnHosts)) {
 		return hostsRefused
 	}
 	return nil

@@ -142,7 +142,8 @@ func (d *differ) compare(before, after any, path string, fields []string) {
 	}
 	left, isMap := before.(map[string]any)
 	right, areMaps := after.(map[string]any)
-	if (isMap || before == nil) && (areMaps || after == nil) && (isMap || areMaps) {
+	mapsOrAbsent := (isMap || before == nil) && (areMaps || after == nil)
+	if mapsOrAbsent && (isMap || areMaps) {
 		if len(left)+len(right) == 0 && slices.Contains(switches, path) {
 			d.changes = append(d.changes, FieldChange{Path: path[1:], From: before, To: after})
 		}
@@ -220,8 +221,8 @@ func publicTexts(class *unstructured.Unstructured, dryRuns []DryRunResult) []str
 	for _, run := range dryRuns {
 		for _, object := range []*unstructured.Unstructured{run.Before, run.After} {
 			cluster := &clusterv1.Cluster{}
-			if object != nil && object.GetKind() == clusterv1.ClusterKind && fromUnstructured(object, cluster) &&
-				topology.ClassOf(cluster) == client.ObjectKeyFromObject(class) {
+			isCluster := object != nil && object.GetKind() == clusterv1.ClusterKind && fromUnstructured(object, cluster)
+			if isCluster && topology.ClassOf(cluster) == client.ObjectKeyFromObject(class) {
 				texts = append(texts, disclosure.Texts(class, object.Object["spec"])...)
 			}
 		}

@@ -67,9 +67,10 @@ func (p playedCluster) effectOn(cluster types.NamespacedName, objects topologyOb
 // holdsForEquals is false if an effect may depend on something that fingerprints leave out: on an extension, on a policy for snapshots,
 // on a name, also that of a new object, or on the endpoint.
 func (s *Simulator) holdsForEquals(effect ClusterEffect, objects topologyObjects) bool {
-	if effect.Refused != "" || effect.Postponed != "" || len(s.extensions.Notes) > 0 ||
-		slices.ContainsFunc(effect.Ways, func(way Way) bool { return way.Irreversible }) ||
-		slices.ContainsFunc(effect.Changes, func(change string) bool { return strings.HasPrefix(change, newObjectPrefix) }) {
+	stopped := effect.Refused != "" || effect.Postponed != ""
+	irreversible := slices.ContainsFunc(effect.Ways, func(way Way) bool { return way.Irreversible })
+	createsObjects := slices.ContainsFunc(effect.Changes, func(change string) bool { return strings.HasPrefix(change, newObjectPrefix) })
+	if stopped || len(s.extensions.Notes) > 0 || irreversible || createsObjects {
 		return false
 	}
 	text, owners := effect.text(), slices.Clone(effect.rollingOut)

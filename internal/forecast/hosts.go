@@ -152,7 +152,8 @@ func (s *Simulator) allowRepair(cluster *clusterv1.Cluster, machine *clusterv1.M
 	}
 	need, all, host := s.needOf(cluster, machine, s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine)), s.hostsIn(cluster.Namespace), s.hostOf(object)
 	isOff := host != nil && conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse)
-	if need.Spare(s.unreserved(cluster, all), nil) == nil && (isOff || conditions.HasStatus(machine.Status.Conditions, repair.Condition, metav1.ConditionFalse)) {
+	wasRefused := conditions.HasStatus(machine.Status.Conditions, repair.Condition, metav1.ConditionFalse)
+	if need.Spare(s.unreserved(cluster, all), nil) == nil && (isOff || wasRefused) {
 		s.block(object, repair.NoSpareReason, need.Among(all).Explain(all))
 		return
 	}

@@ -46,7 +46,8 @@ func (Nodes) Operate(context.Context, plan.Operation) error { return nil }
 // restartNode shows the result of an update in the workload cluster, for the built-in updater and for extensions.
 func (s *Simulator) restartNode(machine *clusterv1.Machine) error {
 	record, version := inplace.RecordOf(machine), machine.Spec.Version
-	if progress, _ := (Nodes{}).Progress(context.Background(), machine, record.ID); record.Step == inplace.Verifying {
+	progress, _ := Nodes{}.Progress(context.Background(), machine, record.ID)
+	if record.Step == inplace.Verifying {
 		version = record.Version
 	} else if progress.State != inplace.NodeRolledBack {
 		return nil

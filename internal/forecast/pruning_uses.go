@@ -89,7 +89,8 @@ func (s *Simulator) users() map[string][]string {
 	}
 	for _, kind := range s.Store.Kinds() {
 		for _, object := range s.Store.All(kind) {
-			if object.GetNamespace() != "" && object.GetDeletionTimestamp() == nil && !repeatsItsOwner(object) && !s.pruned.goesWithCluster(object) {
+			mayUseOthers := object.GetNamespace() != "" && object.GetDeletionTimestamp() == nil && !repeatsItsOwner(object)
+			if mayUseOthers && !s.pruned.goesWithCluster(object) {
 				add(objectName(object), referencesOf(object)...)
 			}
 		}

@@ -151,8 +151,7 @@ func (s *Simulator) selectionWarning(object *configv1.ClusterSettings) string {
 	for _, cluster := range s.clusterObjects() {
 		if settings.Selects(object, cluster) {
 			selects, canary = true, canary || limits.First == nil || limits.First.Matches(labels.Set(cluster.Labels))
-		} else if name := object.Spec.ClusterName; name != "" && name != cluster.Name && cluster.Namespace == object.Namespace &&
-			(strings.HasPrefix(cluster.Name, name) || strings.HasSuffix(cluster.Name, name)) && (renamed == "" || cluster.Name == object.Name) {
+		} else if mayBeRenamed(cluster, object) && (renamed == "" || cluster.Name == object.Name) {
 			renamed = cluster.Name
 		}
 	}
@@ -165,6 +164,15 @@ func (s *Simulator) selectionWarning(object *configv1.ClusterSettings) string {
 		return waves.NoCanary(limits)
 	}
 	return ""
+}
+
+// mayBeRenamed reports whether the name of a Cluster is the clusterName of the settings with a prefix or a suffix.
+func mayBeRenamed(cluster *clusterv1.Cluster, object *configv1.ClusterSettings) bool {
+	name := object.Spec.ClusterName
+	if name == "" || name == cluster.Name || cluster.Namespace != object.Namespace {
+		return false
+	}
+	return strings.HasPrefix(cluster.Name, name) || strings.HasSuffix(cluster.Name, name)
 }
 
 // settleSettings is for a forecast of classes, in which no controller runs by itself. It assumes that all waves of settings succeed, and

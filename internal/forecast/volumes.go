@@ -90,7 +90,8 @@ func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
 	}
 	moves := cmp.Or(policy, &storagev1.VolumePolicy{}).Spec.MoveWithRollouts
 	for _, machine := range s.machineObjects() {
-		if machine.Namespace != cluster.Namespace || machine.Spec.ClusterName != cluster.Name || !volumetasks.HasAgent(machine) || !volumes.HasData(machine) {
+		ofCluster := machine.Namespace == cluster.Namespace && machine.Spec.ClusterName == cluster.Name
+		if !ofCluster || !volumetasks.HasAgent(machine) || !volumes.HasData(machine) {
 			continue
 		}
 		if notes := volumes.NotesOf(machine); notes.Moves != moves {

@@ -128,7 +128,8 @@ func (b *bundleBuild) find(context.Context) (content string, image buildenv.Imag
 	hasNode, nodeErr := b.target.Hash(archives, b.nodeSets...)
 	hasTools, toolsErr := b.native.Hash(archives, b.toolSets...)
 	b.netfilterCopy, found = debianbase.FindNetfilter(b.target.Cache, b.architecture)
-	if err := errors.Join(agentErr, nodeErr, toolsErr); err != nil || !hasAgent || !hasNode || !hasTools || !found {
+	complete := hasAgent && hasNode && hasTools && found
+	if err := errors.Join(agentErr, nodeErr, toolsErr); err != nil || !complete {
 		return "", buildenv.Image{}, false, err
 	}
 	b.netfilter, b.busybox = b.netfilterCopy.Netfilter(), b.netfilterCopy.Busybox()

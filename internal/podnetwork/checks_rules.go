@@ -69,8 +69,10 @@ func (f *forwardFilter) obstacle() string {
 	}
 	found, families := "", map[byte]string{unix.NFPROTO_INET: "inet", unix.NFPROTO_IPV4: "ip", unix.NFPROTO_IPV6: "ip6"}
 	err = query(unix.NFT_MSG_GETCHAIN, unix.NLM_F_DUMP, 0, nil, func(family byte, chain attributes) {
-		if family != f.family && family != unix.NFPROTO_INET || chain.number(unix.NFTA_CHAIN_HOOK, unix.NFTA_HOOK_HOOKNUM) != unix.NF_INET_FORWARD ||
-			chain.number(unix.NFTA_CHAIN_POLICY) != int64(nftables.ChainPolicyDrop) {
+		ofFamily := family == f.family || family == unix.NFPROTO_INET
+		dropsForwarded := ofFamily && chain.number(unix.NFTA_CHAIN_HOOK, unix.NFTA_HOOK_HOOKNUM) == unix.NF_INET_FORWARD &&
+			chain.number(unix.NFTA_CHAIN_POLICY) == int64(nftables.ChainPolicyDrop)
+		if !dropsForwarded {
 			return
 		}
 		table, name, exceptions := tableID{family, chain.text(unix.NFTA_CHAIN_TABLE)}, chain.text(unix.NFTA_CHAIN_NAME), false

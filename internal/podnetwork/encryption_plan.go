@@ -94,7 +94,8 @@ func (p encryptionPlan) routes(link int, mtuOf func(plannedPeer) int) (routes []
 			add(single(peer.sizeAddress()), link, 0)
 		}
 		for _, block := range peer.Ranges {
-			if mtu := mtuOf(peer); peer.Used && block.Addr().Is6() {
+			mtu := mtuOf(peer)
+			if peer.Used && block.Addr().Is6() {
 				add(block, link, max(mtu, minimumMTU6))
 			} else if peer.Used {
 				add(block, link, mtu)

@@ -169,8 +169,11 @@ func tableMatches(conn *nftables.Conn, table *nftables.Table, m masquerade) bool
 	i := slices.IndexFunc(chains, func(c *nftables.Chain) bool {
 		return c.Table.Name == table.Name && c.Name == filterChain
 	})
-	if i < 0 || chains[i].Type != nftables.ChainTypeNAT || chains[i].Hooknum == nil ||
-		*chains[i].Hooknum != *nftables.ChainHookPostrouting {
+	if i < 0 {
+		return false
+	}
+	atPostrouting := chains[i].Hooknum != nil && *chains[i].Hooknum == *nftables.ChainHookPostrouting
+	if chains[i].Type != nftables.ChainTypeNAT || !atPostrouting {
 		return false
 	}
 	rules, err := conn.GetRules(table, chains[i])

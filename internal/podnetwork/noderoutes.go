@@ -52,7 +52,8 @@ func (last *nodeRoutes) ensure(own []netip.Addr) (added []string, _ error) {
 
 // standInFor returns nil for a route that rejects, and for that of a routing daemon, which withdraws routes on purpose.
 func standInFor(r netlink.Route) *netlink.Route {
-	if r.Type != unix.RTN_UNICAST || r.LinkIndex == 0 || r.Via != nil || r.Protocol > unix.RTPROT_STATIC && r.Protocol != unix.RTPROT_DHCP {
+	ofRoutingDaemon := r.Protocol > unix.RTPROT_STATIC && r.Protocol != unix.RTPROT_DHCP
+	if r.Type != unix.RTN_UNICAST || r.LinkIndex == 0 || r.Via != nil || ofRoutingDaemon {
 		return nil
 	}
 	return &netlink.Route{

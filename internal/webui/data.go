@@ -42,7 +42,8 @@ func (s *Server) volumes(ctx context.Context, key client.ObjectKey) ([]Volume, e
 		notes := volumes.NotesOf(&machine)
 		for _, e := range volumeops.List(machine) {
 			volume := Volume{Name: e.Name, Claim: e.Claim, Machine: e.Machine, State: e.State, Released: e.Released, Copy: e.Copy, Saved: e.Saved}
-			if note := notes.Claims[e.Claim]; e.InUse() {
+			if e.InUse() {
+				note := notes.Claims[e.Claim]
 				volume.Missing = note.Missing
 				if note.Bytes > 0 && !note.Missing {
 					volume.Size = volumes.Size(note.Bytes)

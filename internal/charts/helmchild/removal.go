@@ -67,8 +67,10 @@ func (o *operation) checkSkipped(skipped kube.ResourceList) error {
 		} else if err != nil {
 			return fmt.Errorf("%s was not deleted: %w", name, err)
 		}
-		if live, ok := one.Object.(metav1.Object); ok && live.GetLabels()["app.kubernetes.io/managed-by"] == "Helm" &&
-			live.GetAnnotations()[releaseNameAnnotation] == o.Name && live.GetAnnotations()[releaseNamespaceAnnotation] == o.Namespace {
+		live, ok := one.Object.(metav1.Object)
+		ofRelease := ok && live.GetLabels()["app.kubernetes.io/managed-by"] == "Helm" &&
+			live.GetAnnotations()[releaseNameAnnotation] == o.Name && live.GetAnnotations()[releaseNamespaceAnnotation] == o.Namespace
+		if ofRelease {
 			return fmt.Errorf("%s was not deleted, because Helm could not read it", name)
 		}
 	}

@@ -49,8 +49,11 @@ func (j *Jobs) Operate(_ context.Context, operation plan.Operation) error {
 		next.Ended, next.Chart = time.Now(), chart
 		if err == nil {
 			next.Err, next.Failures = nil, 0
-		} else if next.Err = helm.WithReason(helm.ReasonReleaseFailed, err); next.Failed() {
-			next.Failures++
+		} else {
+			next.Err = helm.WithReason(helm.ReasonReleaseFailed, err)
+			if next.Failed() {
+				next.Failures++
+			}
 		}
 		return func(job **charts.Job) { *job = &next }
 	})

@@ -25,8 +25,8 @@ func notFound(format string, values ...any) error {
 // reasonOf separates an answer that no other route or login would change.
 func reasonOf(err error) string {
 	response, answered := errors.AsType[*errcode.ErrorResponse](err)
-	if helm.WithReason("", err).Reason == helm.ReasonChartNotFound || errors.Is(err, errdef.ErrNotFound) ||
-		answered && response.StatusCode == http.StatusNotFound {
+	notOnServer := answered && response.StatusCode == http.StatusNotFound
+	if helm.WithReason("", err).Reason == helm.ReasonChartNotFound || errors.Is(err, errdef.ErrNotFound) || notOnServer {
 		return helm.ReasonChartNotFound
 	}
 	return helm.ReasonChartUnavailable

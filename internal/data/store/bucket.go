@@ -51,7 +51,8 @@ func Bucket(spec etcdv1.S3Store, entries map[string][]byte) (*Store, error) {
 		return nil, fmt.Errorf("the bucket needs credentials; set %s and %s", AccessKeyEntry, SecretKeyEntry)
 	}
 	server, err := url.Parse(spec.Endpoint)
-	if err != nil || server.Scheme != "http" && server.Scheme != "https" || server.User != nil || strings.Trim(server.Path, "/") != "" {
+	isHTTP := err == nil && (server.Scheme == "http" || server.Scheme == "https")
+	if !isHTTP || server.User != nil || strings.Trim(server.Path, "/") != "" {
 		return nil, errors.New("the endpoint is not the URL of a server; write it like https://s3.example.com, without a bucket or a password")
 	}
 	if err := s3utils.CheckValidBucketName(spec.Bucket); err != nil {
@@ -79,7 +80,8 @@ type limitedAnswers struct{ http.RoundTripper }
 
 func (l limitedAnswers) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := l.RoundTripper.RoundTrip(request)
-	if err == nil && (request.Method != http.MethodGet || request.URL.RawQuery != "" || response.StatusCode > http.StatusPartialContent) {
+	asksForObject := request.Method == http.MethodGet && request.URL.RawQuery == ""
+	if err == nil && (!asksForObject || response.StatusCode > http.StatusPartialContent) {
 		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswerBytes)
 	}
 	return response, err

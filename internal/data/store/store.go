@@ -149,7 +149,9 @@ func (s *Store) readInfo(ctx context.Context, dir, name string) (info snapshots.
 		return info, 0, err
 	}
 	// An editor may have added a byte order mark.
-	if json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &info) != nil || info.Name != name || info.Size <= 0 || info.Size > maxSize {
+	parsed := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &info) == nil
+	plausibleSize := info.Size > 0 && info.Size <= maxSize
+	if !parsed || info.Name != name || !plausibleSize {
 		return info, 0, s.damaged(name, name+infoSuffix+" is not its description (age -d may still open "+name+dataSuffix+")")
 	}
 	return info, len(text) + 16*bytes.Count(text, []byte(",")), nil

@@ -83,7 +83,9 @@ func (j *job) transfer(ctx context.Context, source, target access.Node, v volume
 	// The failure of one side breaks the connection of the other. A receiver succeeds without a port if an earlier process has completed the copy.
 	select {
 	case cause := <-received:
-		if port.Load() == 0 || cause != nil && (ctx.Err() != nil || !strings.Contains(cause.Error(), "the transfer was interrupted")) {
+		neverListened := port.Load() == 0
+		receiverFailed := cause != nil && (ctx.Err() != nil || !strings.Contains(cause.Error(), "the transfer was interrupted"))
+		if neverListened || receiverFailed {
 			return cause
 		}
 	case <-time.After(2 * time.Second):

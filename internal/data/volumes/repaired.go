@@ -77,7 +77,12 @@ func (r *repository) masterKey(ctx context.Context, password string) ([]byte, er
 			N, R, P    int
 			Salt, Data []byte
 		}
-		if json.Unmarshal(text, &file) != nil || file.R < 1 || file.R > 64 || file.N > maxKeyMemory/128/file.R || file.P < 1 || file.P > maxKeyRounds {
+		if json.Unmarshal(text, &file) != nil {
+			continue
+		}
+		fitsMemory := file.R >= 1 && file.R <= 64 && file.N <= maxKeyMemory/128/file.R
+		fitsTime := file.P >= 1 && file.P <= maxKeyRounds
+		if !fitsMemory || !fitsTime {
 			continue
 		}
 		deriving.Lock()

@@ -37,8 +37,8 @@ func (j *job) findBackups(ctx context.Context) error {
 	}
 	j.result.From = from
 	for _, other := range others.backups {
-		if volumetasks.Together(from, other) && other.Claim != claim &&
-			!slices.ContainsFunc(j.result.With, func(known volumetasks.Backup) bool { return known.Claim == other.Claim }) {
+		savedWithIt := volumetasks.Together(from, other) && other.Claim != claim
+		if savedWithIt && !slices.ContainsFunc(j.result.With, func(known volumetasks.Backup) bool { return known.Claim == other.Claim }) {
 			j.result.With = append(j.result.With, other)
 		}
 	}

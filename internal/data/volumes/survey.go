@@ -113,8 +113,8 @@ func foldersOf(list []*corev1.PersistentVolume) (folders []string) {
 func usersOf(claim *corev1.ObjectReference, pods []corev1.Pod) string {
 	var names []string
 	for _, pod := range pods {
-		if pod.Namespace == claim.Namespace && slices.Contains(volumes.ClaimNames(&pod), claim.Name) &&
-			pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed {
+		ended := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+		if pod.Namespace == claim.Namespace && slices.Contains(volumes.ClaimNames(&pod), claim.Name) && !ended {
 			names = append(names, pod.Name)
 		}
 	}

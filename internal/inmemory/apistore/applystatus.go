@@ -23,7 +23,11 @@ func (s *schemas) applyStatus(live, stated *unstructured.Unstructured, manager s
 	current, _ := live.Object["status"].(map[string]any)
 	entries := managedFields(live)
 	custom, _ := s.ofCRD(stated.GroupVersionKind()) // the FieldManager returns the error
-	if custom.converter == nil || !identifiesOnly(stated) || len(entries) == 0 || len(status) == 0 || hasEmptyValue(status) || hasEmptyValue(current) {
+	statesOnlyStatus := identifiesOnly(stated) && len(status) > 0
+	if custom.converter == nil || !statesOnlyStatus || len(entries) == 0 {
+		return nil
+	}
+	if hasEmptyValue(status) || hasEmptyValue(current) {
 		return nil
 	}
 	if merged := s.applyStatusValues(custom, live, stated, manager); merged != nil {

@@ -311,7 +311,8 @@ func restoreEntryTime(result runtime.Object, before *metav1.ManagedFieldsEntry) 
 		return
 	}
 	for i, e := range object.entries {
-		if e.Time == nil && e.Manager == before.Manager && e.Operation == before.Operation && e.Subresource == before.Subresource && e.APIVersion == before.APIVersion {
+		sameEntry := e.Manager == before.Manager && e.Operation == before.Operation && e.Subresource == before.Subresource && e.APIVersion == before.APIVersion
+		if e.Time == nil && sameEntry {
 			object.entries[i].Time = before.Time
 		}
 	}

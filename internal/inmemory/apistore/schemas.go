@@ -206,7 +206,9 @@ func (s *schemas) recordUpdate(before, after *unstructured.Unstructured, manager
 	}
 	// A request can remove entries, or replace the only one. Other edits of them are ignored, because decoding them in each update is slow.
 	stated := managedFields(after)
-	if subresource == "" && len(stated) > 0 && (len(stated) < len(exists) || len(stated) == 1 && len(exists) == 1 && !EqualJSON(stated[0], exists[0])) {
+	removesEntries := len(stated) > 0 && len(stated) < len(exists)
+	singleEntry := len(stated) == 1 && len(exists) == 1
+	if subresource == "" && (removesEntries || singleEntry && !EqualJSON(stated[0], exists[0])) {
 		exists = stated
 	}
 	changed, err := s.fieldSets.split(after, exists)

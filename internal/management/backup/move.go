@@ -214,7 +214,8 @@ func readObject(archive *tar.Reader, name string, limit int64) (object *unstruct
 	}
 	// The parser's error is left out, because it may quote a Secret.
 	object = &unstructured.Unstructured{}
-	if utiljson.Unmarshal(text, &object.Object) != nil || object.GetAPIVersion() == "" || object.GetKind() == "" || object.GetName() == "" {
+	parsed := utiljson.Unmarshal(text, &object.Object) == nil
+	if !parsed || object.GetAPIVersion() == "" || object.GetKind() == "" || object.GetName() == "" {
 		return nil, 0, fmt.Errorf("%s is not an object with apiVersion, kind and name", name)
 	}
 	return object, next.Size, nil

@@ -288,7 +288,9 @@ func (t *trailingChecksum) matches() bool {
 
 // validPath rejects hidden files and paths that lead out of the data directory.
 func validPath(path string) bool {
-	if !fs.ValidPath(path) || len(path) > 200 || strings.Count(path, "/") > 2 || strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r > '~' || r == '\\' }) {
+	tooLongOrDeep := len(path) > 200 || strings.Count(path, "/") > 2
+	isUnsafe := func(r rune) bool { return r < ' ' || r > '~' || r == '\\' }
+	if !fs.ValidPath(path) || tooLongOrDeep || strings.ContainsFunc(path, isUnsafe) {
 		return false
 	}
 	for part := range strings.SplitSeq(path, "/") {

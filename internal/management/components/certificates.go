@@ -129,10 +129,11 @@ func ensureCertificate(ctx context.Context, reader client.Reader, key client.Obj
 	}
 	roots := x509.NewCertPool()
 	pair, err := tls.X509KeyPair(existing.Data[corev1.TLSCertKey], existing.Data[corev1.TLSPrivateKeyKey])
-	if err == nil && roots.AppendCertsFromPEM(existing.Data[caKey]) && !slices.ContainsFunc(hosts, func(host string) bool {
+	needsRenewal := func(host string) bool {
 		_, err := pair.Leaf.Verify(x509.VerifyOptions{DNSName: host, Roots: roots, CurrentTime: now.Add(renewBefore)})
 		return err != nil
-	}) {
+	}
+	if err == nil && roots.AppendCertsFromPEM(existing.Data[caKey]) && !slices.ContainsFunc(hosts, needsRenewal) {
 		return existing.Data, pair.Leaf.NotAfter, nil
 	}
 	authority, err := credentials.NewWebhookAuthority(key.Name, certificateLifetime, now, rand.Reader)

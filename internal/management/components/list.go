@@ -174,7 +174,9 @@ func (p *Provider) readPods(ctx context.Context, reader client.Reader, d *appsv1
 	}
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		waiting, ended := container.State.Waiting, cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated)
-		if waiting != nil && slices.Contains(failedWaits, waiting.Reason) || !container.Ready && container.RestartCount >= program.CrashesUntilFailed {
+		cannotStart := waiting != nil && slices.Contains(failedWaits, waiting.Reason)
+		keepsCrashing := !container.Ready && container.RestartCount >= program.CrashesUntilFailed
+		if cannotStart || keepsCrashing {
 			p.Health, p.Message = Failed, fmt.Sprintf("container %s of Pod %s/%s does not run", container.Name, pod.Namespace, pod.Name)
 			if ended != nil {
 				p.Message, p.Output = fmt.Sprintf("%s: exit code %d", p.Message, ended.ExitCode), strings.TrimSpace(ended.Message)

@@ -40,7 +40,8 @@ func kindsOf(installed *entry, objects []*unstructured.Unstructured) []schema.Gr
 	var kinds []schema.GroupKind
 	for _, name := range names {
 		kind := schema.ParseGroupKind(name)
-		if name != "" && kind.Kind != crdKind && kind.Kind != namespaceKind && kind != inventoryKind.GroupKind() && !slices.Contains(kinds, kind) {
+		containsUserObjects := kind.Kind == crdKind || kind.Kind == namespaceKind
+		if name != "" && !containsUserObjects && kind != inventoryKind.GroupKind() && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}

@@ -131,8 +131,10 @@ var (
 
 // Locate resolves NAME, NAME:VERSION, FILE or URL.
 func (c Config) Locate(argument string) (Source, error) {
-	if info, err := os.Stat(argument); !providerName.MatchString(argument) || strings.Contains(argument, "://") || filepath.IsAbs(argument) ||
-		err == nil && !info.IsDir() {
+	info, statErr := os.Stat(argument)
+	isFile := statErr == nil && !info.IsDir()
+	looksLikeName := providerName.MatchString(argument) && !strings.Contains(argument, "://") && !filepath.IsAbs(argument)
+	if !looksLikeName || isFile {
 		source := sourceAt(argument)
 		source.Implicit = githubLatest.MatchString(source.URL)
 		return source, nil

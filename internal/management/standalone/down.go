@@ -65,10 +65,14 @@ func Down(ctx context.Context, home string) (DownResult, error) {
 		if result.Killed, err = terminateProcess(ctx, holder.Identity, downTimeout); err != nil {
 			return result, err
 		}
-	} else if result.Note = dir.RestoreMessage(); result.Note != "" {
-		return result, nil // the restore has stopped the remaining processes
-	} else if err := dir.CheckNotCopy(false); err != nil {
-		return result, err
+	} else {
+		result.Note = dir.RestoreMessage()
+		if result.Note != "" {
+			return result, nil // the restore has stopped the remaining processes
+		}
+		if err := dir.CheckNotCopy(false); err != nil {
+			return result, err
+		}
 	}
 	// Without the lock, the remaining processes may belong to a new start.
 	lock, err := existingLock(ctx, dir)

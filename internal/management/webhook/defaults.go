@@ -88,7 +88,8 @@ func (g *group) defaults(kind string, old *group) (patch []map[string]any) {
 	own, selector := map[string]string{clusterv1.ClusterNameLabel: g.Spec.ClusterName, name: g.Name}, g.Spec.Selector
 	isNew := old == nil && len(selector.MatchLabels) == 0 && lifecycle.FirstUID(g) == g.UID && g.Name != "" && len(g.Name) <= machines.MaxNameLength
 	isFilled := old != nil && maps.Equal(old.Spec.Selector.MatchLabels, own) && (len(selector.MatchLabels) == 0 || maps.Equal(selector.MatchLabels, own))
-	if metadata := g.Spec.Template.Metadata; len(selector.MatchExpressions) == 0 && (isNew || isFilled) {
+	if len(selector.MatchExpressions) == 0 && (isNew || isFilled) {
+		metadata := g.Spec.Template.Metadata
 		metadata.Labels = labels.Merge(metadata.Labels, own)
 		set("/spec/selector", metav1.LabelSelector{MatchLabels: own})
 		set("/spec/template/metadata", metadata)

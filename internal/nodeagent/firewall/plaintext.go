@@ -46,7 +46,8 @@ func holdPlainText(n *node.Node, f protocol.Firewall) {
 			}
 		}
 		for _, rule := range slices.Backward(present) {
-			if rule.Protocol == ruleProtocol && (rule.Priority == lookupPriority || rule.Priority == rejectPriority) && !has(wanted, rule) {
+			isOurs := rule.Protocol == ruleProtocol && (rule.Priority == lookupPriority || rule.Priority == rejectPriority)
+			if isOurs && !has(wanted, rule) {
 				err = errors.Join(err, ignore(netlink.RuleDel(&rule), unix.ENOENT))
 			}
 		}

@@ -74,7 +74,8 @@ func (h *Host) processes(match func(process) bool) []int {
 		pid, err := strconv.Atoi(filepath.Base(path))
 		p := process{h.tree, pid}
 		// The first thread of a process is a zombie while the others still end.
-		if err == nil && pid != 1 && pid != os.Getpid() && match(p) && (p.status("State") != "Z" || p.status("Threads") != "1") {
+		isCandidate := err == nil && pid != 1 && pid != os.Getpid()
+		if isCandidate && match(p) && (p.status("State") != "Z" || p.status("Threads") != "1") {
 			pids = append(pids, pid)
 		}
 	}

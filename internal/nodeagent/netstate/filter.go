@@ -120,8 +120,8 @@ func deleteChain(c *nftables.Chain) edit {
 func (r Record) emptyBaseChains(_ []*nftables.Table, chains []*nftables.Chain, rules []rule) (edits []edit) {
 	for _, c := range chains {
 		accepts := c.Hooknum != nil && (c.Policy == nil || *c.Policy == nftables.ChainPolicyAccept)
-		if isIptables(c.Table) && accepts && !slices.Contains(r.Chains, chainKey(c)) &&
-			!slices.ContainsFunc(rules, func(one rule) bool { return chainKey(one.chain) == chainKey(c) }) {
+		added := isIptables(c.Table) && !slices.Contains(r.Chains, chainKey(c))
+		if added && accepts && !slices.ContainsFunc(rules, func(one rule) bool { return chainKey(one.chain) == chainKey(c) }) {
 			edits = append(edits, deleteChain(c))
 		}
 	}

@@ -58,7 +58,8 @@ func emptyWireGuard(link netlink.Link) error {
 	_, unsent := fmt.Fprintf(conn, "set=1\nreplace_peers=true\nprivate_key=%s\nlisten_port=0\n\n", strings.Repeat("0", 64))
 	const success = "errno=0\n"
 	answer := make([]byte, len(success))
-	if _, unread := io.ReadFull(conn, answer); string(answer) != success {
+	_, unread := io.ReadFull(conn, answer)
+	if string(answer) != success {
 		return errors.Join(fmt.Errorf("wireguard-go answers %q; restart it", answer), err, unsent, unread)
 	}
 	return err

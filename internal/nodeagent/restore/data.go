@@ -60,7 +60,8 @@ func (r restore) upload(mode, path, sum string, input io.Reader) {
 }
 
 func (r restore) install(mode string, revert bool) {
-	if stage := r.stage(mode); !r.is("installed") {
+	stage := r.stage(mode)
+	if !r.is("installed") {
 		if r.Size(stage+"/snap/db") == 0 || len(r.Entries(stage+"/wal")) == 0 {
 			r.Failf("the uploaded data is gone, and is sent again")
 		}

@@ -85,8 +85,13 @@ func (b Box) mirror(needed func(string) bool) error {
 	}
 	var points []string
 	for line := range strings.Lines(string(table)) {
-		if f := strings.Fields(line); len(f) > 2 && f[1] != "/" && !skipped.MatchString(f[1]) && (!remote.MatchString(f[2]) || needed(f[1])) {
-			points = append(points, f[1])
+		fields := strings.Fields(line)
+		if len(fields) <= 2 {
+			continue
+		}
+		point, filesystem := fields[1], fields[2]
+		if point != "/" && !skipped.MatchString(point) && (!remote.MatchString(filesystem) || needed(point)) {
+			points = append(points, point)
 		}
 	}
 	slices.Sort(points)

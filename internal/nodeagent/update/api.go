@@ -46,7 +46,8 @@ func (u *update) releaseLease() {
 	renewed, err := time.Parse(time.RFC3339, renewal)
 	// The holder is a host name with a random suffix. Only the name of a Node is unique.
 	hostname := strings.TrimSpace(u.Tree.Text("/proc/sys/kernel/hostname"))
-	if err != nil || renewed.After(ended) || !strings.HasPrefix(holder, hostname+"_") || !strings.EqualFold(hostname, u.NodeName) {
+	heldByThisNode := strings.HasPrefix(holder, hostname+"_") && strings.EqualFold(hostname, u.NodeName)
+	if err != nil || renewed.After(ended) || !heldByThisNode {
 		return
 	}
 	spec["holderIdentity"] = ""

@@ -46,7 +46,8 @@ func (u *update) startAndCheck(strict bool) {
 		}
 	}
 	u.report("waiting for the kubelet")
-	if pid := c.awaitKubelet(); strict && u.OK() {
+	pid := c.awaitKubelet()
+	if strict && u.OK() {
 		u.refuseCopies()
 		if argv := strings.Split(u.Get(fmt.Sprintf("/proc/%d/cmdline", pid)), "\x00"); filepath.Base(argv[0]) == "kubelet" { // no wrapper
 			u.refuseOverrides(u.Node, argv)
@@ -131,7 +132,8 @@ func (c *check) awaitKubelet() (pid int) {
 // isHealthy sends the request of a component's probe, which the kubelet may do only after 20 seconds.
 func (c *check) isHealthy(want node.Container) bool {
 	probe := want.HealthProbe().HTTP
-	if asked := c.Aside(); probe.Path == "" {
+	asked := c.Aside()
+	if probe.Path == "" {
 		return len(asked.Tasks(asked.Containers(want.Name)...)) > 0
 	}
 	kubelet, err := c.client(kubeapi.KubeletConfig)

@@ -109,8 +109,8 @@ func (u *update) chooseRestarts() {
 	all := u.Programs || u.Certificates != ""
 	for _, name := range u.Components {
 		next := node.Manifest(rendered, name)
-		if all || u.Get(next) != u.Get(node.Manifest(node.Manifests, name)) ||
-			slices.ContainsFunc(u.Pod(next).Spec.Volumes, func(v node.Volume) bool { return u.hasChanges(v.HostPath.Path) }) {
+		mountsChange := func(v node.Volume) bool { return u.hasChanges(v.HostPath.Path) }
+		if all || u.Get(next) != u.Get(node.Manifest(node.Manifests, name)) || slices.ContainsFunc(u.Pod(next).Spec.Volumes, mountsChange) {
 			u.Add(restartList, name)
 			all = all || name == node.Etcd || name == node.APIServer
 		}

@@ -65,8 +65,9 @@ func (u *update) stageImages() {
 		u.writeArchive(parseImages(u.Get(stagedImages))) // it finds a missing manifest before any change
 	}
 	cancel()
-	if err := <-ended; !works {
-		u.Failf("the new containerd cannot read its images: %w", err)
+	exitErr := <-ended
+	if !works {
+		u.Failf("the new containerd cannot read its images: %w", exitErr)
 	}
 	u.Remove(stagedRun)
 }

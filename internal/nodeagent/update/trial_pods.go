@@ -26,7 +26,11 @@ func (t trial) tryComponent(name string) {
 	if name == node.Etcd {
 		t.refuseOtherData(pod.Main())
 	}
-	if !t.OK() || !t.Programs && !t.Has(damaged) && !mountsChange && withJoinedSettings(present, t.view.Get(path)) == present {
+	if !t.OK() {
+		return
+	}
+	sameFiles := !t.Programs && !t.Has(damaged) && !mountsChange
+	if sameFiles && withJoinedSettings(present, t.view.Get(path)) == present {
 		return
 	}
 	asked := t.Aside()

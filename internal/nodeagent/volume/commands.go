@@ -42,7 +42,8 @@ func (s *session) inContainer(name string, argv []string) error {
 		return nil
 	}
 	outcome := "could not be run"
-	if status := exitStatus.FindSubmatch(output); ctx.Err() != nil {
+	status := exitStatus.FindSubmatch(output)
+	if ctx.Err() != nil {
 		outcome = "has not ended within an hour"
 	} else if status != nil {
 		outcome = "has exited with status " + string(status[1])

@@ -134,7 +134,8 @@ func (m *machine) podOf(groups string) (pod freezer, found bool) {
 			}
 		}
 		for _, at := range m.mounts {
-			if group != "" && (v1 && at.kind == "cgroup" && at.freezer || !v1 && at.kind == "cgroup2") && at.writable && within(group, at.root) {
+			canFreeze := v1 && at.kind == "cgroup" && at.freezer || !v1 && at.kind == "cgroup2"
+			if group != "" && canFreeze && at.writable && within(group, at.root) {
 				pod, found = freezer{filepath.Join(at.point, strings.TrimPrefix(group, at.root)), v1}, true
 			}
 		}

@@ -60,7 +60,8 @@ func (s *session) sweep() {
 	}
 	var abandoned []*os.File
 	for _, name := range names {
-		if path := filepath.Join(all.Name(), name); strings.HasPrefix(name, copyPrefix) {
+		path := filepath.Join(all.Name(), name)
+		if strings.HasPrefix(name, copyPrefix) {
 			if held := tryLock(path); held != nil {
 				abandoned = append(abandoned, held)
 			}

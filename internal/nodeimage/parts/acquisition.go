@@ -173,8 +173,11 @@ func (a *Acquisition) official(p Part) (officialRelease, bool) {
 			}
 			if i >= 0 {
 				version = known[i]
-			} else if version = p.minimum; version == "" {
-				return officialRelease{}, false
+			} else {
+				version = p.minimum
+				if version == "" {
+					return officialRelease{}, false
+				}
 			}
 		}
 	}

@@ -248,7 +248,8 @@ func parseContentRange(header string) (first, total int64, ok bool) {
 	start, end, _ := strings.Cut(span, "-")
 	parsed, err := strconv.ParseUint(start, 10, 63)
 	last, lastErr := strconv.ParseUint(end, 10, 63)
-	if err != nil || lastErr != nil || last < parsed || (total >= 0 && int64(last) >= total) {
+	beyondEnd := total >= 0 && int64(last) >= total
+	if err != nil || lastErr != nil || last < parsed || beyondEnd {
 		return 0, 0, false
 	}
 	return int64(parsed), total, true

@@ -76,9 +76,15 @@ var safePath = regexp.MustCompile(`^(/[A-Za-z0-9_+-][A-Za-z0-9._+-]*)+$`)
 // pathOf returns HOST/PATH of an official address.
 func pathOf(official string) (string, error) {
 	parsed, err := url.Parse(official)
-	if err != nil || (parsed.Scheme != "https" && parsed.Scheme != "http") || parsed.Hostname() == "" || parsed.User != nil ||
-		parsed.RawQuery != "" || parsed.Fragment != "" || !safePath.MatchString(parsed.Path) || !safePath.MatchString("/"+parsed.Hostname()) {
+	if err != nil || !isPlainFileURL(parsed) {
 		return "", fmt.Errorf("%q is not the URL of a release file, such as https://dl.k8s.io/v1.37.3/kubernetes-server-linux-amd64.tar.gz", shorten(official))
 	}
 	return path.Join(parsed.Host, parsed.Path), nil
+}
+
+// isPlainFileURL reports whether an HTTP URL has only a host and a path, and both are safe as names of files.
+func isPlainFileURL(u *url.URL) bool {
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	onlyHostAndPath := u.Hostname() != "" && u.User == nil && u.RawQuery == "" && u.Fragment == ""
+	return isHTTP && onlyHostAndPath && safePath.MatchString(u.Path) && safePath.MatchString("/"+u.Hostname())
 }

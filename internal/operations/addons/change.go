@@ -175,7 +175,8 @@ func (c Change) Steps(changed *clusterv1.Cluster, tree clustertree.Tree) []diagn
 	objects.Done = slices.Equal(addons.Selection(tree.Cluster), addons.Selection(changed)) &&
 		tree.Cluster.Annotations[addons.AddressesAnnotation] == changed.Annotations[addons.AddressesAnnotation]
 	for _, name := range report.In(addons.Queued, addons.Changing, addons.Lacking) {
-		if entry := report.Addons[name]; slices.Contains(c.Names, name) || len(c.Names) == 0 {
+		if slices.Contains(c.Names, name) || len(c.Names) == 0 {
+			entry := report.Addons[name]
 			objects.Done, objects.Detail = false, name+": "+cmp.Or(entry.Detail, strings.ToLower(string(entry.State)))
 		}
 	}

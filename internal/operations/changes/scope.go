@@ -46,8 +46,11 @@ func mayAffectOthers(result forecast.DryRunResult) bool {
 	if !forecast.Diff(result.Before, object).Any() {
 		return false
 	}
-	if object.GetKind() == settings.Kind.Kind && (clusterOf(object) == "" || result.Before != nil && clusterOf(result.Before) != clusterOf(object)) {
-		return true
+	if object.GetKind() == settings.Kind.Kind {
+		forOneCluster := clusterOf(object) != "" && (result.Before == nil || clusterOf(result.Before) == clusterOf(object))
+		if !forOneCluster {
+			return true
+		}
 	}
 	if object.GetKind() == clustertree.ClusterResourceSetKind.Kind || object.GetKind() == hostsv1.HostKind {
 		return true

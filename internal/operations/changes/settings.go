@@ -76,9 +76,10 @@ func (p Planner) missingSecrets(ctx context.Context, results []forecast.DryRunRe
 	for _, result := range results {
 		name, _, _ := unstructured.NestedString(result.After.Object, "spec", "registries", "secretName")
 		key := client.ObjectKey{Namespace: result.After.GetNamespace(), Name: name}
-		if name == "" || result.After.GroupVersionKind() != settings.Kind || slices.ContainsFunc(results, func(other forecast.DryRunResult) bool {
+		isTheSecret := func(other forecast.DryRunResult) bool {
 			return other.After.GetKind() == "Secret" && client.ObjectKeyFromObject(other.After) == key
-		}) {
+		}
+		if name == "" || result.After.GroupVersionKind() != settings.Kind || slices.ContainsFunc(results, isTheSecret) {
 			continue
 		}
 		secret := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}

@@ -87,7 +87,8 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none forecast.DryRunResu
 	if err == nil && p.TakeFromCommands && w.edited == nil && w.before != nil {
 		after, err = p.pruneFields(ctx, w, after)
 	}
-	if stale && !p.ForceConflicts && (apierrors.IsConflict(err) || err == nil && forecast.Diff(w.before, after).Any()) {
+	mustNotOverwrite := stale && !p.ForceConflicts
+	if mustNotOverwrite && (apierrors.IsConflict(err) || err == nil && forecast.Diff(w.before, after).Any()) {
 		return none, fmt.Errorf("%s: %s has changed or was deleted since the file was saved from it; get it again and repeat your edit, "+
 			"or overwrite it with: --force-conflicts", w.Position, w)
 	}

@@ -158,7 +158,8 @@ func (p Plan) Consequences(now time.Time) []string {
 				withNode(machine), volumes.Names(volumes.Guarded(machine))))
 		}
 	}
-	if workers := "Workers"; len(p.machines) > len(p.Lost)+len(p.Workers) {
+	if len(p.machines) > len(p.Lost)+len(p.Workers) {
+		workers := "Workers"
 		if len(p.Workers) > 0 {
 			workers = "The other workers"
 		}

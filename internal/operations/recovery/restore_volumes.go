@@ -130,8 +130,12 @@ func checkPods(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster,
 	}
 	var problems []error
 	for _, task := range list.Items {
-		if record := volumetasks.RecordOf(&task); task.Spec.ClusterName == cluster.Name && slices.Contains(claims, task.Spec.Claim) &&
-			record.Step == volumetasks.Failed && record.Switched && meta.IsStatusConditionTrue(task.Status.GetConditions(), storagev1.PodsStoppedCondition) {
+		if task.Spec.ClusterName != cluster.Name || !slices.Contains(claims, task.Spec.Claim) {
+			continue
+		}
+		record := volumetasks.RecordOf(&task)
+		failedAfterSwitch := record.Step == volumetasks.Failed && record.Switched
+		if failedAfterSwitch && meta.IsStatusConditionTrue(task.Status.GetConditions(), storagev1.PodsStoppedCondition) {
 			problems = append(problems, fmt.Errorf("%s has its data, but its Pods are not ready: %s", task.Spec.Claim, task.Status.Message))
 		}
 	}

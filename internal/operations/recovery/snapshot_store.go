@@ -26,7 +26,8 @@ func OpenStore(place string, getenv func(string) string) (*store.Store, error) {
 		return store.Folder(place), nil
 	}
 	address, err := url.Parse(place)
-	if err != nil || address.User != nil || address.Scheme != "http" && address.Scheme != "https" || strings.Trim(address.Path, "/") == "" {
+	isHTTP := err == nil && (address.Scheme == "http" || address.Scheme == "https")
+	if !isHTTP || address.User != nil || strings.Trim(address.Path, "/") == "" {
 		return nil, operations.UsageErrorf("--store: write a folder, or a bucket like https://s3.example.com/BUCKET/PREFIX, without a password")
 	}
 	spec := etcdv1.S3Store{Endpoint: address.Scheme + "://" + address.Host, Region: getenv("AWS_REGION")}
@@ -61,9 +62,11 @@ func Verify(ctx context.Context, from *store.Store, cluster types.NamespacedName
 		return fmt.Errorf("%s has no snapshots of cluster %s; check the name and the namespace", from, cluster)
 	}
 	for _, name := range names {
-		if err := from.Verify(ctx, cluster, name, keys...); ctx.Err() != nil {
+		err := from.Verify(ctx, cluster, name, keys...)
+		if ctx.Err() != nil {
 			return ctx.Err()
-		} else if err != nil {
+		}
+		if err != nil {
 			problems = append(problems, err)
 		} else {
 			intact(name)

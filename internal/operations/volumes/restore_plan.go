@@ -113,7 +113,8 @@ func (t Tasks) States(ctx context.Context, workload client.Reader) (states map[s
 	}
 	states, bound = map[string]State{}, map[string]string{}
 	for _, claim := range claims.Items {
-		if name := claim.Namespace + "/" + claim.Name; claim.DeletionTimestamp == nil {
+		if claim.DeletionTimestamp == nil {
+			name := claim.Namespace + "/" + claim.Name
 			states[name], bound[name] = stateOf(name, claim.Spec.VolumeName, all.Items, machines), claim.Spec.VolumeName
 		}
 	}

@@ -167,7 +167,8 @@ func chooseMember(view etcd.View, attempt int) (string, error) {
 	var nodes []string
 	for _, member := range view.Voters() {
 		status := view.Statuses[view.NodeOf(member)]
-		if status.ID == member.ID && status.Leader != 0 && newest-status.RaftAppliedIndex <= maxLag && !slices.Contains(member.Alarms, "CORRUPT") {
+		upToDate := status.ID == member.ID && status.Leader != 0 && newest-status.RaftAppliedIndex <= maxLag
+		if upToDate && !slices.Contains(member.Alarms, "CORRUPT") {
 			nodes = append(nodes, view.NodeOf(member))
 		}
 	}

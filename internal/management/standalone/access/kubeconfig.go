@@ -35,7 +35,9 @@ func ServerURL(given string, listen net.IP, listenPort int) (string, error) {
 	}
 	ip := net.ParseIP(host)
 	number, err := strconv.ParseUint(port, 10, 16)
-	if err != nil || number == 0 || ip.IsUnspecified() || (ip == nil && len(validation.IsDNS1123Subdomain(strings.ToLower(host))) > 0) {
+	validPort := err == nil && number != 0
+	validHost := !ip.IsUnspecified() && (ip != nil || len(validation.IsDNS1123Subdomain(strings.ToLower(host))) == 0)
+	if !validPort || !validHost {
 		return "", fmt.Errorf("--server: %q is not a host with an optional port, such as build.example.com or 192.0.2.1:6443", given)
 	}
 	return "https://" + net.JoinHostPort(host, port), nil

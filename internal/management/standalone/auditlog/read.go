@@ -101,8 +101,9 @@ func appendAuditEntries(entries []Entry, from io.Reader, since time.Time) ([]Ent
 		line, err := reader.ReadBytes('\n')
 		var event auditv1.Event
 		// The last line may be incomplete while it is written. Policies may also log earlier stages of a request.
-		if err == nil && json.Unmarshal(line, &event) == nil && !event.RequestReceivedTimestamp.Time.Before(since) &&
-			event.Stage != auditv1.StageRequestReceived && event.Stage != auditv1.StageResponseStarted {
+		parsed := err == nil && json.Unmarshal(line, &event) == nil
+		earlyStage := event.Stage == auditv1.StageRequestReceived || event.Stage == auditv1.StageResponseStarted
+		if parsed && !earlyStage && !event.RequestReceivedTimestamp.Time.Before(since) {
 			entries = append(entries, newAuditEntry(&event))
 		}
 		if errors.Is(err, io.EOF) {

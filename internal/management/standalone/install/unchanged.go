@@ -25,7 +25,8 @@ func withoutUnchanged(installed []apiextensionsv1.CustomResourceDefinition, defi
 func isInstalledAs(live *apiextensionsv1.CustomResourceDefinition, definition *unstructured.Unstructured) bool {
 	established, _ := isEstablished(live)
 	owned := slices.ContainsFunc(live.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == FieldManager })
-	if !established || !owned || !maps.Equal(live.Labels, definition.GetLabels()) || !maps.Equal(live.Annotations, definition.GetAnnotations()) {
+	sameMetadata := maps.Equal(live.Labels, definition.GetLabels()) && maps.Equal(live.Annotations, definition.GetAnnotations())
+	if !established || !owned || !sameMetadata {
 		return false
 	}
 	wanted := &apiextensionsv1.CustomResourceDefinition{}

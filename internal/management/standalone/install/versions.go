@@ -74,7 +74,8 @@ func keepConvertedVersions(installed []apiextensionsv1.CustomResourceDefinition,
 	for _, definition := range definitions {
 		i := slices.IndexFunc(installed, func(crd apiextensionsv1.CustomResourceDefinition) bool { return crd.Name == definition.GetName() })
 		spec, _ := definition.Object["spec"].(map[string]any)
-		if i < 0 || spec == nil || spec["conversion"] != nil || installed[i].Spec.Conversion == nil || installed[i].Spec.Conversion.Webhook == nil {
+		installedWithWebhook := i >= 0 && installed[i].Spec.Conversion != nil && installed[i].Spec.Conversion.Webhook != nil
+		if !installedWithWebhook || spec == nil || spec["conversion"] != nil {
 			continue
 		}
 		live, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&installed[i].Spec)

@@ -66,7 +66,8 @@ func CopyTruncate(path string, limit int64) error {
 	}
 	// Keep only the newest part if the file has grown far beyond the limit.
 	_, err = io.Copy(to, io.NewSectionReader(from, max(0, info.Size()-limit), limit))
-	if closeErr := to.Close(); err == nil {
+	closeErr := to.Close()
+	if err == nil {
 		err = closeErr
 	}
 	if err != nil && !errors.Is(err, io.EOF) {

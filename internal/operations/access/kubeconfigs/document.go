@@ -76,7 +76,10 @@ func (d *document) defines(s section, name string) bool {
 
 func (d *document) refersTo(s section, name, exceptContext string) bool {
 	for own, c := range d.config.Contexts {
-		if own != exceptContext && (s == clusters && c.Cluster == name || s == users && c.AuthInfo == name) {
+		if own == exceptContext {
+			continue
+		}
+		if s == clusters && c.Cluster == name || s == users && c.AuthInfo == name {
 			return true
 		}
 	}
@@ -123,8 +126,9 @@ func (d *document) encode(edited map[section]string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if after, err := parse(text); err == nil &&
-		after.defines(contexts, edited[contexts]) && after.defines(clusters, edited[clusters]) && after.defines(users, edited[users]) {
+	after, err := parse(text)
+	hasEdits := err == nil && after.defines(contexts, edited[contexts]) && after.defines(clusters, edited[clusters]) && after.defines(users, edited[users])
+	if hasEdits {
 		for _, config := range []*clientcmdapi.Config{d.config, after.config} {
 			delete(config.Clusters, edited[clusters])
 			delete(config.AuthInfos, edited[users])

@@ -45,7 +45,8 @@ func rewrite(ctx context.Context, path string, change func([]byte) ([]byte, erro
 	if err := files.Replace(target, text, 0o600); err != nil || before == nil {
 		return false, err
 	}
-	if owner := platform.InodeOf(before); os.Geteuid() == 0 { // after sudo, the user could not read the file
+	if os.Geteuid() == 0 { // after sudo, the user could not read the file
+		owner := platform.InodeOf(before)
 		err = os.Lchown(target, owner.User, owner.Group)
 	}
 	return platform.System != "windows" && before.Mode().Perm()&0o044 != 0, err

@@ -199,8 +199,9 @@ func (m *merger) merge(text []byte, source map[section]*yamlv3.Node) (merged []b
 	}
 	source[contexts] = mapping(scalar("cluster"), scalar(names[clusters]), scalar("user"), scalar(names[users]))
 	// The user may have given the context other credentials.
-	if own := m.target.config.Contexts[m.result.Context]; own != nil && markOf(m.target.body(contexts, m.result.Context)) == m.id &&
-		m.target.config.Clusters[own.Cluster] != nil && own.AuthInfo != names[users] && m.defines(users, own.AuthInfo) {
+	own := m.target.config.Contexts[m.result.Context]
+	mergedBefore := own != nil && markOf(m.target.body(contexts, m.result.Context)) == m.id && m.target.config.Clusters[own.Cluster] != nil
+	if mergedBefore && own.AuthInfo != names[users] && m.defines(users, own.AuthInfo) {
 		source[contexts] = mapping()
 		holder := "administrator"
 		if m.Variant != "" {

@@ -41,7 +41,8 @@ func webhooks(ctx context.Context, reader client.Reader) (found []string, _ erro
 	}
 	for _, w := range all {
 		selected := func(pod metav1.PartialObjectMetadata) bool { return selects(w.objects, pod.Labels) }
-		if !selects(w.namespaces, namespace.Labels) || !slices.ContainsFunc(pods.Items, selected) && (len(pods.Items) > 0 || !selects(w.objects, nil)) {
+		selectsPods := slices.ContainsFunc(pods.Items, selected) || len(pods.Items) == 0 && selects(w.objects, nil)
+		if !selects(w.namespaces, namespace.Labels) || !selectsPods {
 			continue
 		}
 		unless := ""

@@ -65,7 +65,8 @@ func ClusterOfClass(spec *Spec, class *clusterv1.ClusterClass, chosen ClassChoic
 		cluster.Spec.Topology.ClassRef.Namespace = class.Namespace
 	}
 	cluster.Spec.Topology.Workers, err = WorkersOfClass(spec, class, chosen)
-	if described := &cluster.Spec.Topology; chosen.NoHealthChecks {
+	if chosen.NoHealthChecks {
+		described := &cluster.Spec.Topology
 		described.ControlPlane.HealthCheck.Enabled = new(false)
 		for i := range described.Workers.MachineDeployments {
 			described.Workers.MachineDeployments[i].HealthCheck.Enabled = new(false)

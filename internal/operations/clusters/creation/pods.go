@@ -138,7 +138,9 @@ func PodNotes(spec Spec, cluster metav1.Object) []string {
 		notes = append(notes, "The cluster keeps its Pod network in spite of --network.")
 	}
 	present := slices.DeleteFunc(addons.Selection(cluster), func(name string) bool { return name == addons.Policies })
-	if spec.Addons != "" && !slices.Equal(present, spec.selection()) || spec.Addresses != "" && spec.Addresses != addons.Addresses(cluster) {
+	otherAddons := spec.Addons != "" && !slices.Equal(present, spec.selection())
+	otherAddresses := spec.Addresses != "" && spec.Addresses != addons.Addresses(cluster)
+	if otherAddons || otherAddresses {
 		notes = append(notes, "The cluster keeps its add-ons and their addresses; to change them, see: slipway addons --help")
 	}
 	return append(notes, labelNotes(spec, cluster)...)

@@ -106,7 +106,9 @@ func (t *Rendered) findClass(ctx context.Context, c client.Reader, release compo
 		return nil, nil
 	}
 	key := classOf(cluster)
-	if key.Name == "" || strings.Contains(key.String(), unknown) || key.Namespace == t.Spec.Namespace && find(draft, classKind, key.Name) != nil {
+	named := key.Name != "" && !strings.Contains(key.String(), unknown)
+	inTemplate := key.Namespace == t.Spec.Namespace && find(draft, classKind, key.Name) != nil
+	if !named || inTemplate {
 		return nil, nil
 	}
 	if c != nil {

@@ -186,7 +186,9 @@ const minHidden = 4
 func (v variables) replacer(chosen func(name string) bool) *strings.Replacer {
 	var pairs [][2]string
 	for name, value := range v.values {
-		if name == nameVariable || name == namespaceVariable || variableFlags[name] != "" || value == "true" || value == "false" || !chosen(name) {
+		fromCommandLine := name == nameVariable || name == namespaceVariable || variableFlags[name] != ""
+		isBoolean := value == "true" || value == "false"
+		if fromCommandLine || isBoolean || !chosen(name) {
 			continue
 		}
 		for _, text := range append(strings.Split(value, "\n"), value) {
@@ -216,7 +218,8 @@ func (t *Rendered) HideText(text string) string {
 	}
 	for _, object := range t.Objects {
 		for _, field := range []string{"data", "stringData"} {
-			if entries, _ := object.Object[field].(map[string]any); isSecret(object) {
+			if isSecret(object) {
+				entries, _ := object.Object[field].(map[string]any)
 				for _, value := range entries {
 					learner.Learn(fmt.Sprint(value))
 				}

@@ -28,7 +28,8 @@ func Confirmed(ctx context.Context, c client.Client, tree clustertree.Tree, prob
 	read := clustertree.NewTemplateReader(ctx, c, tree.Cluster.Namespace)
 	return diagnosis.WithoutOutdated(tree, problems, func(p diagnosis.Problem, source clustertree.Object) bool {
 		// A Cluster may wait for its wave for days, so only a failure of its topology is left to the next revision.
-		if p.Condition.Type == clusterv1.TopologyReconciledCondition && awaitsClass || source.String() == p.String() && hasGotTemplates(tree, p, read) {
+		leftToNextRevision := p.Condition.Type == clusterv1.TopologyReconciledCondition && awaitsClass
+		if leftToNextRevision || source.String() == p.String() && hasGotTemplates(tree, p, read) {
 			return true
 		}
 		return slices.ContainsFunc(plans, func(next forecast.ControllerPlan) bool {

@@ -36,7 +36,8 @@ func OverrideWindows(ctx context.Context, c client.Client, cluster *clusterv1.Cl
 		return fmt.Sprintf("No MaintenancePolicy selects Cluster %s, so it needs no override.", key), nil
 	}
 	value, result := "null", "it has no override"
-	if until := now.Add(length).UTC().Format(time.RFC3339); length > 0 {
+	if length > 0 {
+		until := now.Add(length).UTC().Format(time.RFC3339)
 		value, result = `"`+until+`"`, "an override allows planned work until "+until
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%s}}}`, cluster.UID, maintenancev1.OpenUntilAnnotation, value)

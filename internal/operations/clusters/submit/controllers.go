@@ -38,8 +38,8 @@ func checkEncryption(ctx context.Context, c client.Client, object *unstructured.
 // classEncrypts leaves a class that cannot be read to the other checks.
 func classEncrypts(ctx context.Context, c client.Reader, object *unstructured.Unstructured) bool {
 	cluster, class, template := &clusterv1.Cluster{}, &clusterv1.ClusterClass{}, &unstructured.Unstructured{}
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, cluster) != nil || !cluster.Spec.Topology.IsDefined() ||
-		c.Get(ctx, topology.ClassOf(cluster), class) != nil {
+	hasClass := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, cluster) == nil && cluster.Spec.Topology.IsDefined()
+	if !hasClass || c.Get(ctx, topology.ClassOf(cluster), class) != nil {
 		return false
 	}
 	ref := class.Spec.ControlPlane.TemplateRef

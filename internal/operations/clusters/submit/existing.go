@@ -111,7 +111,8 @@ func keepTemplateNames(ctx context.Context, c client.Client, objects []*unstruct
 			return found
 		}
 		kind, requested, existing := text(object, at.Template, "kind"), text(object, at.Template, "name"), text(live, at.Template, "name")
-		if existing == "" || existing == requested || text(live, at.Version) != text(object, at.Version) || text(live, at.Template, "kind") != kind {
+		onlyNameDiffers := existing != requested && text(live, at.Version) == text(object, at.Version) && text(live, at.Template, "kind") == kind
+		if existing == "" || !onlyNameDiffers {
 			continue
 		}
 		_ = unstructured.SetNestedField(object.Object, existing, append(slices.Clone(at.Template), "name")...) // it has a reference

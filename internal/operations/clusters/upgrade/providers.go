@@ -91,7 +91,9 @@ func pinnedImage(path string, value any, from, to string) string {
 	}
 	text := fmt.Sprint(value)
 	isImage := slices.ContainsFunc(imageFields, func(end string) bool { return strings.HasSuffix(path, end) })
-	if value != nil && text != "" && from != to && !nodeimages.NamesVersion(text, to) && (isImage || nodeimages.NamesVersion(text, from)) {
+	isSet := value != nil && text != ""
+	missesNewVersion := isSet && from != to && !nodeimages.NamesVersion(text, to)
+	if missesNewVersion && (isImage || nodeimages.NamesVersion(text, from)) {
 		return path
 	}
 	return ""

@@ -148,7 +148,8 @@ func validateControlPlaneSettled(tree clustertree.Tree, from string) error {
 	}
 	for _, name := range []string{clusterv1.AvailableCondition, controlplanev1.EtcdClusterHealthyCondition, controlplanev1.ControlPlaneComponentsHealthyCondition} {
 		found := conditions.Find(all, name)
-		if found == nil || found.Status == metav1.ConditionTrue || (found.Status == metav1.ConditionUnknown && name != clusterv1.AvailableCondition) {
+		mayBeUnknown := name != clusterv1.AvailableCondition
+		if found == nil || found.Status == metav1.ConditionTrue || found.Status == metav1.ConditionUnknown && mayBeUnknown {
 			continue
 		}
 		message := found.Message

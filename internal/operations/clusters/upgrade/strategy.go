@@ -114,7 +114,8 @@ func canReach(list []clusterv1.Machine, to string) bool {
 // validateWorkerStrategies refuses the strategy Only for workers that would be replaced.
 func (r Request) validateWorkerStrategies(tree clustertree.Tree) (err error) {
 	check := func(kind string, object metav1.Object, version, obstacle string) {
-		if r.Strategy == inplace.Only && obstacle != "" && object.GetDeletionTimestamp() == nil && version != "" && version != r.Version {
+		needsUpgrade := object.GetDeletionTimestamp() == nil && version != "" && version != r.Version
+		if r.Strategy == inplace.Only && obstacle != "" && needsUpgrade {
 			err = cmp.Or(err, notInPlace(kind+" "+object.GetNamespace()+"/"+object.GetName(), obstacle))
 		}
 	}

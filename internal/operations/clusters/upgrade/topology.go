@@ -43,7 +43,8 @@ func (r Request) planTopology(tree clustertree.Tree, read clustertree.TemplateRe
 	if err := u.skipPinnedWorkers(tree, r.Version); err != nil {
 		return Plan{}, err
 	}
-	if len(withoutPinnedWorkers(tree, r.Version).MachinePools) > 0 && r.Strategy != inplace.Replace && (r.Strategy != "" || HasInPlaceStrategy(tree)) {
+	upgradesPools := len(withoutPinnedWorkers(tree, r.Version).MachinePools) > 0
+	if upgradesPools && r.Strategy != inplace.Replace && (r.Strategy != "" || HasInPlaceStrategy(tree)) {
 		u.addNote("Not all machines stay: " + poolObstacle + ".")
 	}
 	return u, nil
@@ -81,7 +82,8 @@ func (e Edit) addTopologyStrategies(body map[string]any, whole bool) {
 	}
 	var groups []any
 	for _, group := range described.Workers.MachineDeployments {
-		if strategy := group.Metadata.Annotations[inplace.StrategyAnnotation]; whole {
+		strategy := group.Metadata.Annotations[inplace.StrategyAnnotation]
+		if whole {
 			entry, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&group) // an API type
 			groups = append(groups, entry)
 		} else if strategy != "" {

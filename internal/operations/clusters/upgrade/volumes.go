@@ -24,7 +24,8 @@ func (u Upgrader) VolumeWarnings(ctx context.Context, r Request) []string {
 	var held, lost []string
 	check := func(owner metav1.Object, obstacle string, members []clusterv1.Machine) {
 		advice := volumes.UpdateInPlace
-		if strategy, _ := inplace.StrategyOf(owner); obstacle != "" {
+		strategy, _ := inplace.StrategyOf(owner)
+		if obstacle != "" {
 			advice = volumes.MoveData
 		} else if isInPlace(cmp.Or(r.Strategy, strategy)) {
 			return

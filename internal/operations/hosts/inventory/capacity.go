@@ -161,8 +161,9 @@ func (l *Layout) Architectures(all []hostsv1.Host) []string {
 	for i := range all {
 		host := &all[i]
 		own := host.Spec.Claim != nil && host.Spec.Claim.Cluster == l.Cluster.Name && host.Spec.Claim.Phase == hostsv1.ClaimActive
-		if architecture := host.Status.System.Architecture; architecture != "" && (own || hosts.Free(host) &&
-			slices.ContainsFunc(l.Groups, func(group Group) bool { return group.Replicas > 0 && group.Need.Mismatch(host) == "" })) {
+		canUse := func(group Group) bool { return group.Replicas > 0 && group.Need.Mismatch(host) == "" }
+		architecture := host.Status.System.Architecture
+		if architecture != "" && (own || hosts.Free(host) && slices.ContainsFunc(l.Groups, canUse)) {
 			found = append(found, architecture)
 		}
 	}

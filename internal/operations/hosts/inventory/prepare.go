@@ -90,8 +90,10 @@ func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host,
 		if host.Name == a.request.Name {
 			return host.DeepCopy(), nil
 		}
-		if jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination) ||
-			(host.Spec.Site != "" || jump != nil && host.Spec.Jump == nil) && a.request.Site != "" && a.request.Site != host.Spec.Site {
+		behindOtherJump := jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination)
+		siteDecides := host.Spec.Site != "" || jump != nil && host.Spec.Jump == nil
+		atOtherSite := a.request.Site != "" && a.request.Site != host.Spec.Site
+		if behindOtherJump || siteDecides && atOtherSite {
 			continue
 		}
 		if found != nil {

@@ -20,11 +20,12 @@ import (
 
 // store writes the keys of a candidate, then its Host, which it leaves in existing.
 func (a *addition) store(ctx context.Context, c *candidate) error {
-	if c.existing != nil && c.existing.Spec.Claim != nil && a.request.NodeAddress != "" && a.request.NodeAddress != c.existing.Spec.NodeAddress &&
-		!strings.HasPrefix(c.existing.Status.System.NodeAddress, a.request.NodeAddress+"/") {
+	hasNode := c.existing != nil && c.existing.Spec.Claim != nil
+	setsAddress := hasNode && a.request.NodeAddress != "" && a.request.NodeAddress != c.existing.Spec.NodeAddress
+	if setsAddress && !strings.HasPrefix(c.existing.Status.System.NodeAddress, a.request.NodeAddress+"/") {
 		return fmt.Errorf("Host %s has a node, whose address cannot change; omit --node-address", c.existing.Name)
 	}
-	if c.existing != nil && c.existing.Spec.Claim != nil && a.request.Site != "" && a.request.Site != c.existing.Spec.Site {
+	if hasNode && a.request.Site != "" && a.request.Site != c.existing.Spec.Site {
 		return fmt.Errorf("Host %s has a node, whose site cannot change; omit --site", c.existing.Name)
 	}
 	if err := a.storeKey(ctx, c.key); err != nil {

@@ -109,12 +109,17 @@ func (a analysis) withAddons(start clustertree.Object, chain Chain) Chain {
 // insteadOf makes a problem that no owner waits for the root cause, if there is no other, or if it is lasting and no other needs action.
 func (a analysis) insteadOf(start clustertree.Object, chain Chain, problem Problem, lasting bool) Chain {
 	others := chain.AlsoNotReady
-	if len(chain.Problems)+len(others) > 0 && (!lasting || withoutEtcd(start) != nil ||
-		slices.ContainsFunc(a.children(start), a.needsActionBelow) || slices.ContainsFunc(chain.Problems, func(p Problem) bool { return p.NeedsAction })) {
+	if len(chain.Problems)+len(others) > 0 && (!lasting || a.otherNeedsAction(start, chain)) {
 		return chain
 	}
 	if last := len(chain.Problems) - 1; last > 0 {
 		others = append([]string{chain.Problems[last].String()}, others...)
 	}
 	return Chain{Problems: []Problem{problem}, AlsoNotReady: others}
+}
+
+// otherNeedsAction reports whether etcd, a part of the object or a problem of its chain needs action.
+func (a analysis) otherNeedsAction(start clustertree.Object, chain Chain) bool {
+	return withoutEtcd(start) != nil || slices.ContainsFunc(a.children(start), a.needsActionBelow) ||
+		slices.ContainsFunc(chain.Problems, func(p Problem) bool { return p.NeedsAction })
 }

@@ -88,7 +88,9 @@ func (a analysis) workers() []clustertree.Object {
 
 func (a analysis) childrenOfControlPlane(controlPlane clustertree.Object) []clustertree.Object {
 	list := each(a.ControlPlaneMachines(), clustertree.OfMachine)
-	if controlPlane.GetDeletionTimestamp() != nil && len(a.MachineDeployments)+len(a.MachinePools) > 0 && len(list) > 0 && a.Cluster != nil && a.Cluster.DeletionTimestamp != nil {
+	deletedWithCluster := controlPlane.GetDeletionTimestamp() != nil && a.Cluster != nil && a.Cluster.DeletionTimestamp != nil
+	hasWorkers := len(a.MachineDeployments)+len(a.MachinePools) > 0
+	if deletedWithCluster && hasWorkers && len(list) > 0 {
 		list = append(a.workers(), list...)
 	}
 	return deletedWith(controlPlane, list)

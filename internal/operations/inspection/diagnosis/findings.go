@@ -87,7 +87,8 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 	if chain.displaced != nil {
 		add(Blocked, *chain.displaced)
 	}
-	if start.Kind == clusterv1.ClusterKind && tree.Cluster != nil && start.GetDeletionTimestamp() == nil && paused(start) == nil {
+	isCluster := start.Kind == clusterv1.ClusterKind && tree.Cluster != nil
+	if isCluster && start.GetDeletionTimestamp() == nil && paused(start) == nil {
 		add(Failed, a.failures(root)...)
 		add(Blocked, a.blockedParts(start)...)
 		add(Warning, a.risks()...)
@@ -107,7 +108,9 @@ func WorstChild(tree clustertree.Tree, chain Chain) (worst *clustertree.Object) 
 		kind, name, _ := strings.Cut(candidate, "/")
 		if object := tree.Find(kind, name); object != nil {
 			needsAction := RootCause(tree, *object).root().NeedsAction
-			if worst == nil || needsAction && !worstNeedsAction || (analysis{tree}).isControlPlane(*object) && needsAction == worstNeedsAction {
+			moreUrgent := needsAction && !worstNeedsAction
+			winsTie := needsAction == worstNeedsAction && analysis{tree}.isControlPlane(*object)
+			if worst == nil || moreUrgent || winsTie {
 				worst, worstNeedsAction = object, needsAction
 			}
 		}
@@ -196,7 +199,8 @@ func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
 func (a analysis) risks() (list []Problem) {
 	add := func(object clustertree.Object, conditionType string) {
 		c := withStatus(object, conditionType, metav1.ConditionFalse)
-		if c != nil && c.Reason != clusterv1.TooFewUnhealthyReason && !slices.ContainsFunc(list, func(p Problem) bool { return p.Condition.Message == c.Message }) {
+		isRisk := c != nil && c.Reason != clusterv1.TooFewUnhealthyReason
+		if isRisk && !slices.ContainsFunc(list, func(p Problem) bool { return p.Condition.Message == c.Message }) {
 			list = append(list, Problem{Object: object, Condition: *c, NeedsAction: true})
 		}
 	}

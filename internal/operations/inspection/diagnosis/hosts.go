@@ -58,7 +58,8 @@ func unhealthyHosts(tree clustertree.Tree, object clustertree.Object) []Problem 
 	var list []Problem
 	for _, machine := range tree.Machines {
 		infra := tree.InfraMachines[machine.Name]
-		if object.Kind != clustertree.ClusterKind.Kind || infra == nil || infra.GetKind() != hostsv1.HostMachineKind || !isReady(clustertree.OfMachine(machine)) {
+		onHost := infra != nil && infra.GetKind() == hostsv1.HostMachineKind
+		if object.Kind != clustertree.ClusterKind.Kind || !onHost || !isReady(clustertree.OfMachine(machine)) {
 			continue
 		}
 		if failed := withStatus(clustertree.Of(infra), hostsv1.HostHealthyCondition, metav1.ConditionFalse); failed != nil {

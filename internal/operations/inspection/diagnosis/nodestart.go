@@ -127,7 +127,8 @@ func ReplacementNotes(tree clustertree.Tree, start clustertree.Object) (notes []
 		refused := slices.ContainsFunc(objects(tree.InfraMachines[machine.Name]), func(infra clustertree.Object) bool {
 			return refusalOf(analysis{tree}, infra, metav1.Condition{}) != nil
 		})
-		if !waits && !refused || own != nil && own != machine || metav1.GetControllerOf(machine) == nil {
+		inScope := own == nil || own == machine
+		if !waits && !refused || !inScope || metav1.GetControllerOf(machine) == nil {
 			continue
 		}
 		check := responsibleHealthCheck(tree, machine)

@@ -42,8 +42,11 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		return c.LastTransitionTime.Add(usualTurn)
 	}
 	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
-	if !usual || root.IsHeld() || root.NeedsAction || root.Replacement != nil ||
-		troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil {
+	if !usual || root.IsHeld() || root.NeedsAction {
+		return time.Time{}
+	}
+	showsFailure := root.Replacement != nil || troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil
+	if showsFailure {
 		return time.Time{}
 	}
 	var limits []time.Time

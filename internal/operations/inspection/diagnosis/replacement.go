@@ -127,9 +127,12 @@ func responsibleHealthCheck(tree clustertree.Tree, machine *clusterv1.Machine) *
 		}
 	}
 	responsible := machines.ParseHealthChecks(list...).ResponsibleFor(machine)
-	if responsible == nil || responsible.Spec.Remediation.TemplateRef.Name != "" || // another controller remediates it
-		conditions.HasStatus(responsible.Status.Conditions, clusterv1.PausedCondition, metav1.ConditionTrue) ||
-		conditions.HasStatus(responsible.Status.Conditions, clusterv1.RemediationAllowedCondition, metav1.ConditionFalse) {
+	if responsible == nil || responsible.Spec.Remediation.TemplateRef.Name != "" { // another controller remediates it
+		return nil
+	}
+	isPaused := conditions.HasStatus(responsible.Status.Conditions, clusterv1.PausedCondition, metav1.ConditionTrue)
+	forbidden := conditions.HasStatus(responsible.Status.Conditions, clusterv1.RemediationAllowedCondition, metav1.ConditionFalse)
+	if isPaused || forbidden {
 		return nil
 	}
 	return responsible
@@ -157,7 +160,8 @@ func runningTimeouts(cluster *clusterv1.Cluster, healthCheck *clusterv1.MachineH
 	var list []time.Time
 	add := func(conditionType, status string, timeout *int32) {
 		condition := conditions.Find(machine.Status.Conditions, conditionType)
-		if condition != nil && string(condition.Status) == status && condition.Reason != clusterv1.ConnectionDownReason && condition.Reason != clusterv1.InspectionFailedReason {
+		observed := condition != nil && condition.Reason != clusterv1.ConnectionDownReason && condition.Reason != clusterv1.InspectionFailedReason
+		if observed && string(condition.Status) == status {
 			list = append(list, condition.LastTransitionTime.Add(time.Duration(ptr.Deref(timeout, 0))*time.Second))
 		}
 	}

@@ -105,7 +105,9 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if hostcare.RecordOf(object).OutOfService() && updateOf(object) != nil {
 		return nil, nil // its Host may be off on purpose
 	}
-	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
+	owner := a.ControllerOf(object)
+	dependsOnOwner := owner != nil && !visited[owner.String()] && lacksObject(object)
+	if dependsOnOwner && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
 		return owner, nil
 	}
 	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedWrite(a, object, condition) != nil {

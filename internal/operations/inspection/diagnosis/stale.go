@@ -85,7 +85,8 @@ func (a analysis) deeperCauses(start clustertree.Object, root Problem) []Problem
 	explaining := func(rules ...faultRule) (list []Problem) {
 		for _, fault := range a.faults(rules...) {
 			fault.NeedsAction = a.holdsRepair(root, fault)
-			if fault.NeedsAction || root.Object.Object == nil || comesFromWorkload(root) && (root.Kind != fault.Kind || root.GetName() == fault.GetName()) {
+			ofSibling := func() bool { return root.Kind == fault.Kind && root.GetName() != fault.GetName() }
+			if fault.NeedsAction || root.Object.Object == nil || comesFromWorkload(root) && !ofSibling() {
 				list = append(list, fault)
 			}
 		}

@@ -32,7 +32,11 @@ func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 func controlPlaneWarnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	a := analysis{tree}
 	machine, isMachine := object.Object.(*clusterv1.Machine)
-	if tree.ControlPlane == nil || !a.isControlPlane(object) && object.Kind != clustertree.ClusterKind.Kind && !(isMachine && machines.IsControlPlane(machine)) {
+	if tree.ControlPlane == nil {
+		return nil
+	}
+	concerned := a.isControlPlane(object) || object.Kind == clustertree.ClusterKind.Kind || isMachine && machines.IsControlPlane(machine)
+	if !concerned {
 		return nil
 	}
 	controlPlane := clustertree.Of(tree.ControlPlane)

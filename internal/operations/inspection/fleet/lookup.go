@@ -26,7 +26,9 @@ func (f *Fleet) Names(cluster client.ObjectKey, kind schema.GroupKind) (names []
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	state := cmp.Or(f.sources[source{kind, ""}], f.sources[source{kind, cluster.Namespace}])
-	if !f.loaded || f.lost != nil || state == nil || !state.tried || state.err != nil || slices.Contains(sharedKinds, kind) {
+	connected := f.loaded && f.lost == nil
+	watchWorks := state != nil && state.tried && state.err == nil
+	if !connected || !watchWorks || slices.Contains(sharedKinds, kind) {
 		return nil, false
 	}
 	for _, object := range f.objects.ofCluster(cluster) {

@@ -84,8 +84,12 @@ type HeldWave struct {
 // HeldWaves returns the settings of a Cluster that have not reached all their Clusters.
 func HeldWaves(tree clustertree.Tree) (held []HeldWave) {
 	for _, object := range tree.Settings {
-		if applied := conditions.Find(object.Status.Conditions, configv1.SettingsAppliedCondition); applied != nil && applied.Status != metav1.ConditionTrue &&
-			applied.Reason != configv1.NoClustersReason && applied.Reason != configv1.WithoutEffectReason {
+		applied := conditions.Find(object.Status.Conditions, configv1.SettingsAppliedCondition)
+		if applied == nil || applied.Status == metav1.ConditionTrue {
+			continue
+		}
+		nothingToApply := applied.Reason == configv1.NoClustersReason || applied.Reason == configv1.WithoutEffectReason
+		if !nothingToApply {
 			held = append(held, HeldWave{settings.Kind.Kind + "/" + object.Name, applied.Reason, applied.Message})
 		}
 	}

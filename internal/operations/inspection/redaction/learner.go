@@ -105,7 +105,11 @@ func decode(value string) string {
 
 func (l *Learner) add(texts ...string) {
 	for _, text := range texts {
-		if len(text) < minLength || l.secret.Has(text) || common.MatchString(text) || measure.MatchString(text) || harmlessText.MatchString(text) {
+		if len(text) < minLength || l.secret.Has(text) {
+			continue
+		}
+		harmless := common.MatchString(text) || measure.MatchString(text) || harmlessText.MatchString(text)
+		if harmless {
 			continue
 		}
 		for at := 0; at < len(text); at += maxLength {

@@ -91,7 +91,8 @@ func (a Advisor) forUndeliveredImages(cause diagnosis.Problem) []Suggestion {
 	_, names, _ := strings.Cut(cause.Condition.Message, " Machine ")
 	named := strings.Fields(strings.ReplaceAll(names, ",", " "))
 	for _, machine := range a.Tree.Machines {
-		if ref := machine.Spec.InfrastructureRef; slices.Contains(named, machine.Name) {
+		if slices.Contains(named, machine.Name) {
+			ref := machine.Spec.InfrastructureRef
 			kind, namespace := strings.ToLower(ref.Kind), operations.NamespaceFlag(machine.Namespace)
 			inspect = append(inspect, run("kubectl describe %s %s%s", kind, ref.Name, namespace))
 			skip = append(skip, run("kubectl annotate --overwrite %s %s%s %s=%s",

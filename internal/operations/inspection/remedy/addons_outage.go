@@ -69,9 +69,9 @@ func (a Advisor) forAbsentAddon(name string, absence addons.Absence) (steps []Su
 // reinstallAddon has one step only if no machine takes the request.
 func (a Advisor) reinstallAddon(text, name string) []Suggestion {
 	for _, m := range a.Tree.Machines {
-		if machines.IsControlPlane(&m) && m.DeletionTimestamp == nil &&
-			conditions.HasStatus(m.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue) &&
-			slices.Contains([]string{"DockerMachine", "DevMachine", "HostMachine"}, m.Spec.InfrastructureRef.Kind) {
+		running := m.DeletionTimestamp == nil && conditions.HasStatus(m.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue)
+		takesRequests := slices.Contains([]string{"DockerMachine", "DevMachine", "HostMachine"}, m.Spec.InfrastructureRef.Kind)
+		if machines.IsControlPlane(&m) && running && takesRequests {
 			return []Suggestion{advice(text + ":"),
 				run("kubectl annotate --overwrite machine %s%s %s=%s", m.Name, operations.NamespaceFlag(m.Namespace), addons.ReinstallAnnotation, name)}
 		}

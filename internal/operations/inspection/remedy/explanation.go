@@ -178,7 +178,11 @@ func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 // blockedCluster describes the root cause of the Cluster for which an object waits; empty if that needs no action.
 func (a Advisor) blockedCluster(cause diagnosis.Problem) string {
 	key, found := cause.AwaitedCluster()
-	if !found || a.ReadCluster == nil || cause.NeedsAction || cause.Proceeds() || cause.IsHeld() {
+	if !found || a.ReadCluster == nil {
+		return ""
+	}
+	explained := cause.NeedsAction || cause.Proceeds() || cause.IsHeld()
+	if explained {
 		return ""
 	}
 	tree, err := a.ReadCluster(key)
@@ -199,7 +203,11 @@ func (e Explanation) SilentBlock(now time.Time) (kind string) {
 	if e.Child != nil {
 		return e.Child.SilentBlock(now)
 	}
-	if len(e.Chain) == 0 || e.NeedsAction || e.InProgress(now) || e.AwaitsWindow() || e.Replacement != "" {
+	if len(e.Chain) == 0 || e.NeedsAction {
+		return ""
+	}
+	isNormalStep := e.InProgress(now) || e.AwaitsWindow() || e.Replacement != ""
+	if isNormalStep {
 		return ""
 	}
 	kind, _, _ = strings.Cut(e.Chain[len(e.Chain)-1].Object, "/")

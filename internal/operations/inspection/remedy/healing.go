@@ -60,7 +60,8 @@ func (a Advisor) tryRepair(cause diagnosis.Problem) []Suggestion {
 		return nil
 	}
 	command, last := repairMachine(cause.GetNamespace(), name), healing.RecordOf(cause)
-	if condition.Type == controlplanev1.EtcdMemberHealthyCondition && last.Started && !last.Rebuild && failedDuring(last, condition) {
+	restartFailed := last.Started && !last.Rebuild && failedDuring(last, condition)
+	if condition.Type == controlplanev1.EtcdMemberHealthyCondition && restartFailed {
 		command.Text += " --rebuild-etcd"
 		return []Suggestion{advice("a restart has not helped; rebuild the member from the others, which sets its data aside:"), command}
 	}

@@ -67,7 +67,9 @@ func (a Advisor) forStoppedMachine(machine *clusterv1.Machine) []Suggestion {
 	// No health check replaces a Machine that was not rolled back, and no update reaches a lost one. A machine that answers
 	// reports its failure before the time is over.
 	ready := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition)
-	if record.Step == inplace.Failed && strings.Contains(record.Problem, " took more than ") && ready != nil && ready.Reason == clusterv1.NodeReadyUnknownReason {
+	timedOut := record.Step == inplace.Failed && strings.Contains(record.Problem, " took more than ")
+	silent := ready != nil && ready.Reason == clusterv1.NodeReadyUnknownReason
+	if timedOut && silent {
 		steps = append(steps, advice("it is silent; only if its host is lost, replace it:"), deleteMachine(machine.Namespace, machine.Name))
 	}
 	return steps

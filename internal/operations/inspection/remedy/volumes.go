@@ -28,8 +28,10 @@ import (
 
 // forVolumes comes before all advice to delete a Machine, which would wait too, and could not be taken back.
 func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
-	if c := cause.Condition; c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition ||
-		c.Type == storagev1.VolumesAvailableCondition || c.Reason == volumes.MovingReason {
+	c := cause.Condition
+	aboutTasks := c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition ||
+		c.Type == storagev1.VolumesAvailableCondition
+	if aboutTasks || c.Reason == volumes.MovingReason {
 		return []Suggestion{advice("see the progress and the problems of the tasks:"),
 			run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
 	}

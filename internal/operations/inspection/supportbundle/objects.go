@@ -70,7 +70,8 @@ func (c *collector) addExplanations(ctx context.Context) {
 	// The objects without a cluster have an empty name.
 	byCluster, owners := map[client.ObjectKey][]*unstructured.Unstructured{}, map[string]client.ObjectKey{}
 	for _, object := range c.objects {
-		if key := (client.ObjectKey{Namespace: object.GetNamespace(), Name: clustertree.ClusterNameOf(object)}); isInTree(object) {
+		if isInTree(object) {
+			key := client.ObjectKey{Namespace: object.GetNamespace(), Name: clustertree.ClusterNameOf(object)}
 			byCluster[key], owners[string(object.GetUID())] = append(byCluster[key], object), key
 		}
 	}

@@ -103,7 +103,8 @@ func versionOf(d *appsv1.Deployment, inventory []*unstructured.Unstructured) str
 	}
 	for _, container := range d.Spec.Template.Spec.Containers {
 		image, _, _ := strings.Cut(container.Image[strings.LastIndex(container.Image, "/")+1:], "@")
-		if _, tag, _ := strings.Cut(image, ":"); container.Name == "manager" {
+		if container.Name == "manager" {
+			_, tag, _ := strings.Cut(image, ":")
 			return tag
 		}
 	}

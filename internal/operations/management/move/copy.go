@@ -121,7 +121,8 @@ func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*obj
 	}
 	// A creation gives all fields to its manager. If the original has only such a manager, no second write is needed.
 	manager, managers := asMover, managersOfCopy(o, copies)
-	if len(managers) == 1 && managers[0].Operation == metav1.ManagedFieldsOperationUpdate && isData(o) && o.Object["status"] == nil {
+	oneUpdater := len(managers) == 1 && managers[0].Operation == metav1.ManagedFieldsOperationUpdate
+	if oneUpdater && isData(o) && o.Object["status"] == nil {
 		manager, managers = client.FieldOwner(managers[0].Manager), nil
 	}
 	if err := m.Target.Create(ctx, created, manager, strict); err != nil {
@@ -160,7 +161,8 @@ func (m *mover) newCopy(o *object, copies map[types.UID]*object) *object {
 
 // keepManagementID gives a cluster of containers the id that their labels have.
 func (m *mover) keepManagementID(o *object) {
-	if kind := o.GetKind(); (kind == "DockerCluster" || kind == "DevCluster") && m.Source != nil && !hasAnnotation(o, clusterv1.ManagementIDAnnotation) {
+	ofContainers := o.GetKind() == "DockerCluster" || o.GetKind() == "DevCluster"
+	if ofContainers && m.Source != nil && !hasAnnotation(o, clusterv1.ManagementIDAnnotation) {
 		annotate(o, clusterv1.ManagementIDAnnotation, m.from)
 	}
 }
@@ -235,7 +237,9 @@ func withGeneration(value any, old, current int64) any {
 		for name, inner := range value {
 			if name != "observedGeneration" {
 				fields[name] = withGeneration(inner, old, current)
-			} else if fields[name] = current; inner != old {
+			} else if inner == old {
+				fields[name] = current
+			} else {
 				delete(fields, name)
 			}
 		}

@@ -71,7 +71,8 @@ func (m *mover) refuseOutdated(ctx context.Context, jobs []*job) error {
 		return fmt.Errorf("target: read the fence: %w", err)
 	}
 	for _, j := range where(jobs, func(j *job) bool { return is(j.root, clusterKind) && !wasPaused(j.root) }) {
-		if found := markOf(j.root); m.Force {
+		if m.Force {
+			found := markOf(j.root)
 			found.Paused = true
 			annotate(j.root, clusterv1.MoveAnnotation, found.String())
 		} else if m.isOutdated(j.root, text(fence.Object, "data", fenceKey(client.ObjectKeyFromObject(j.root)))) {

@@ -59,7 +59,7 @@ func (m *mover) checkEffects(ctx context.Context, u *unit) error {
 	for _, o := range u.shared {
 		if existing := m.target.byKey[keyOf(o)]; existing == nil {
 			after = append(after, o)
-		} else if (is(o, resourceSetKind) || is(o, classKind) || is(o, charts.ChartKind) || is(o, windows.PolicyKind)) && wasPaused(o) != wasPaused(existing) {
+		} else if isPausedOnItsOwn(o) && wasPaused(o) != wasPaused(existing) {
 			return m.refuseChange("%s is paused on one side only; pause or resume it on both", refTo(o))
 		} else if setting := otherChartSetting(o, existing); setting != "" {
 			return m.refuseChange("%s has another annotation %s in the target; make the two equal", refTo(o), setting)
@@ -74,6 +74,11 @@ func (m *mover) checkEffects(ctx context.Context, u *unit) error {
 		}
 	}
 	return m.checkHosts(ctx, u)
+}
+
+// isPausedOnItsOwn reports whether a shared object is of a kind whose pause stops its effect on Clusters.
+func isPausedOnItsOwn(o *object) bool {
+	return is(o, resourceSetKind) || is(o, classKind) || is(o, charts.ChartKind) || is(o, windows.PolicyKind)
 }
 
 // takesEffect reports whether an object that selects Clusters acts on one, beside other objects.

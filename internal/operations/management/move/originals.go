@@ -88,10 +88,14 @@ func collectable(u *unit) (found []*object) {
 		return strings.Contains(name, clusterKind.Group) || strings.Contains(name, hostKind.Group)
 	}
 	for _, o := range u.members[1:] {
-		if u.labels(o) && slices.Contains(collectedKinds, o.GetKind()) && (is(o, secretKind) || isOurs(o.GetAPIVersion())) &&
-			(len(o.GetFinalizers()) == 0 || len(o.GetFinalizers()) == 1 && !isData(o) && isOurs(o.GetFinalizers()[0])) &&
-			!slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return !stays[owner.UID] }) &&
-			o.GetDeletionTimestamp() == nil {
+		ofCollectedKind := slices.Contains(collectedKinds, o.GetKind()) && (is(o, secretKind) || isOurs(o.GetAPIVersion()))
+		if !u.labels(o) || !ofCollectedKind {
+			continue
+		}
+		finalizers := o.GetFinalizers()
+		onlyOwnFinalizer := len(finalizers) == 0 || len(finalizers) == 1 && !isData(o) && isOurs(finalizers[0])
+		ownersStay := !slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return !stays[owner.UID] })
+		if onlyOwnFinalizer && ownersStay && o.GetDeletionTimestamp() == nil {
 			stays[o.GetUID()], found = true, append(found, o)
 		}
 	}
@@ -155,8 +159,8 @@ func deleteCollection(ctx context.Context, c client.Client, objects []*object) (
 	kind, list := objects[0].GroupVersionKind(), &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 	selected := client.ListOptions{Namespace: objects[0].GetNamespace(), LabelSelector: labels.NewSelector().Add(*ofClusters)}
-	if c.List(ctx, list, &selected) != nil || len(list.Items) != len(objects) ||
-		slices.ContainsFunc(list.Items, func(o object) bool { return !known[o.GetUID()] || len(o.GetFinalizers()) > 0 }) {
+	mustStay := func(o object) bool { return !known[o.GetUID()] || len(o.GetFinalizers()) > 0 }
+	if c.List(ctx, list, &selected) != nil || len(list.Items) != len(objects) || slices.ContainsFunc(list.Items, mustStay) {
 		return false
 	}
 	// The revision spares objects that get the label after the list.

@@ -51,7 +51,8 @@ func remove(ctx context.Context, c client.Client, o *object) error {
 // prepareRemoval pauses an object and removes its finalizers. Webhooks of providers may allow the deletion only with the annotation.
 func prepareRemoval(ctx context.Context, c client.Client, o *object) (*object, error) {
 	plain := protection.Key(o) == "" && (isData(o) || is(o, kubeadmConfigKind))
-	if len(o.GetFinalizers()) == 0 && (plain || hasAnnotation(o, clusterv1.DeleteForMoveAnnotation) && hasAnnotation(o, clusterv1.PausedAnnotation)) {
+	annotated := hasAnnotation(o, clusterv1.DeleteForMoveAnnotation) && hasAnnotation(o, clusterv1.PausedAnnotation)
+	if len(o.GetFinalizers()) == 0 && (plain || annotated) {
 		return o, nil
 	}
 	annotations := map[string]any{clusterv1.DeleteForMoveAnnotation: "", clusterv1.PausedAnnotation: ""}

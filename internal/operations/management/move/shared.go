@@ -173,7 +173,8 @@ func (m *mover) copyExtras(ctx context.Context) error {
 		return nil
 	}
 	prepare, step := m.findNamespaces, func(o *object) error { return m.checkObject(ctx, o) }
-	if copies := map[types.UID]*object{}; !m.DryRun {
+	if !m.DryRun {
+		copies := map[types.UID]*object{}
 		prepare, step = m.createNamespaces, func(o *object) error { return m.copyShared(ctx, o, copies, mark{}) }
 	}
 	if err := m.loadTarget(ctx); err != nil {

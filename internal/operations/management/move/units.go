@@ -52,7 +52,8 @@ func (g *graph) findUnits() {
 		g.join(u, slices.Concat(g.parts(u.root), linked[u.root]))
 	}
 	for _, o := range g.objects {
-		if g.unitOf[o] == nil && g.isLabelled(o) && !isData(o) && !isAlwaysShared(o) && len(g.owners(o))+len(g.referrers[o]) == 0 {
+		leftOver := g.unitOf[o] == nil && g.isLabelled(o) && !isData(o) && !isAlwaysShared(o)
+		if leftOver && len(g.owners(o))+len(g.referrers[o]) == 0 {
 			g.join(g.addUnit(o), g.parts(o))
 		}
 	}
@@ -216,7 +217,9 @@ func (g *graph) bystanders(units []*unit) map[Ref]bool {
 	}
 	for _, o := range g.objects {
 		// Each namespace has this ConfigMap.
-		if u := g.unitOf[o]; namespaces[o.GetNamespace()] && (u == nil || u.root == o) && o.GetName() != "kube-root-ca.crt" || is(o, extensionKind) {
+		isRootCA := o.GetName() == "kube-root-ca.crt"
+		topLevel := g.unitOf[o] == nil || g.unitOf[o].root == o
+		if namespaces[o.GetNamespace()] && topLevel && !isRootCA || is(o, extensionKind) {
 			found[refTo(o)] = true
 		}
 	}

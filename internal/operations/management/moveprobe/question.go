@@ -31,7 +31,8 @@ func questionFor(destination move.Destination) probe.Question {
 	port, _, _ := unstructured.NestedInt64(cluster.Object, "spec", "controlPlaneEndpoint", "port")
 	serves := host != "" && port != 0 && hasReached(cluster, "controlPlaneInitialized") && !clustertree.ThroughSSH(infrastructure) // Needs has its SSH servers
 	// The listener of a cluster in memory moves with it.
-	if address := net.JoinHostPort(host, strconv.FormatInt(port, 10)); serves && question.Provider != probe.Memory {
+	address := net.JoinHostPort(host, strconv.FormatInt(port, 10))
+	if serves && question.Provider != probe.Memory {
 		question.Endpoint = address
 	} else if serves && question.Unmanaged {
 		question.Listener = address

@@ -118,7 +118,8 @@ func (o Options) pendingPod(ctx context.Context, image string) (string, error) {
 		return "Deployment " + controllersKey.String() + " is missing", err
 	}
 	status, wanted := deployment.Status, ptr.Deref(deployment.Spec.Replicas, 1)
-	if status.ObservedGeneration >= deployment.Generation && status.Replicas == wanted && status.UpdatedReplicas == wanted && status.ReadyReplicas == wanted {
+	allReady := status.Replicas == wanted && status.UpdatedReplicas == wanted && status.ReadyReplicas == wanted
+	if status.ObservedGeneration >= deployment.Generation && allReady {
 		return "", nil
 	}
 	pods := &corev1.PodList{}
