@@ -100,7 +100,7 @@ func TestFirstPartsHaveNoEvent(t *testing.T) {
 		env, machine := newAgedEnv(t, test.age, test.generation, createConfigMap)
 		part := plan.Create{Object: plan.Intent(machineKind, testConfigMap(machine.Name))}
 		env.reconciler.recordActions(&decision{object: machine}, []plan.Action{part})
-		if got := env.countEvents("create Machine"); got != test.events {
+		if got := env.countEvents("Created Machine"); got != test.events {
 			t.Errorf("%+v: got %d events", test, got)
 		}
 	}

@@ -24,7 +24,7 @@ func (r *reconciler) logOutcome(key Key, state *objectState, decided *decision) 
 		return
 	}
 	if state.outcome != decided.outcome && decided.outcome.Kind == plan.Blocked {
-		r.event(decided.object, "Warning", decided.outcome.Reason, "Plan", decided.outcome.Message)
+		r.event(decided.object, "Warning", decided.outcome.Reason, "Plan", withoutAdvice(decided.outcome.Message, decided.status))
 	}
 	state.outcome = decided.outcome
 	actions := make([]string, len(decided.actions))
@@ -53,7 +53,7 @@ func (r *reconciler) reportWarning(key Key, state *objectState, decided *decisio
 	}
 	state.warning = identity
 	if warning := decided.warning; warning != (plan.Warning{}) {
-		r.event(decided.object, "Warning", warning.Reason, "Warn", warning.Message)
+		r.event(decided.object, "Warning", warning.Reason, "Warn", withoutAdvice(warning.Message, decided.status))
 		r.log.Info("Warning", "object", key.String(), "reason", warning.Reason, "message", warning.Message)
 	}
 }
@@ -103,7 +103,7 @@ func (r *reconciler) event(object client.Object, eventType, reason, action, text
 // recordActions records one event for all actions of a plan that people want to see. The others are
 // only logged, because each event is an object that the API server stores.
 func (r *reconciler) recordActions(decided *decision, applied []plan.Action) {
-	var texts []string
+	var shown []plan.Action
 	// It is no news that a new object creates the parts in its first spec.
 	first := decided.object.GetGeneration() == 1 && r.engine.pacer.isNew(decided.object, r.engine.now())
 	for _, action := range applied {
@@ -111,11 +111,11 @@ func (r *reconciler) recordActions(decided *decision, applied []plan.Action) {
 			continue
 		}
 		if needsEvent(decided.object, action) {
-			texts = append(texts, fmt.Sprintf("%s: %s", action, action.GetReason()))
+			shown = append(shown, action)
 		}
 	}
-	if len(texts) > 0 {
-		r.event(decided.object, "Normal", decided.outcome.Reason, "Act", strings.Join(texts, "; "))
+	if len(shown) > 0 {
+		r.event(decided.object, "Normal", decided.outcome.Reason, "Act", describeActions(decided.object.GetNamespace(), shown))
 	}
 }
 

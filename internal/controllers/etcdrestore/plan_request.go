@@ -74,7 +74,7 @@ func begin(s state, proposal restore.Proposal, request string) plan.Decision {
 		record.Snapshot = &restore.Snapshot{Name: source.Name, Time: source.Time}
 		if !proposal.Manual {
 			verify := restore.Verify{Cluster: plan.RefTo(kind, s.Cluster), Snapshot: source.Name}
-			actions = append(actions, operate(verify, "nothing stops for a damaged snapshot"))
+			actions = append(actions, operate(verify, "a damaged snapshot must be found before the control plane stops"))
 		}
 	}
 	reason := "a user has approved the restore"

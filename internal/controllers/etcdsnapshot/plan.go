@@ -66,7 +66,7 @@ func decide(s Snapshot, record snapshots.Record, recorded bool) plan.Decision {
 	switch {
 	case !at.After(s.Now):
 		take := snapshots.Take{Cluster: plan.RefTo(kind, s.Cluster), Number: record.Attempts + 1, Reason: reason, Demand: s.Demand}
-		return plan.Act("Saving", "", plan.Operate{System: snapshots.System, Operation: take, Reason: "occasion: " + reason})
+		return plan.Act("Saving", "", plan.Operate{System: snapshots.System, Operation: take, Reason: occasions[reason]})
 	case record.Failures > 0:
 		return plan.Wait(etcdv1.SnapshotFailedReason, record.Failed.Problem).RecheckAt(at)
 	case record.Attempts == 0:
@@ -102,4 +102,12 @@ func write(s Snapshot, record snapshots.Record, reason string) plan.Decision {
 	intent := plan.IntentFor(kind, s.Cluster)
 	intent.SetAnnotations(map[string]string{etcdv1.SnapshotsAnnotation: record.String()})
 	return plan.Act("Recording", "", plan.Apply{Object: intent, Aspect: "record", Reason: reason})
+}
+
+// occasions explain why a snapshot is saved.
+var occasions = map[string]string{
+	snapshots.OnSchedule: "it is scheduled",
+	snapshots.OnRequest:  "it is requested",
+	snapshots.OnUpgrade:  "an upgrade is due",
+	snapshots.OnChange:   "the cluster has changed",
 }
