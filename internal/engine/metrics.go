@@ -32,7 +32,7 @@ var (
 		Name: "slipway_barrier_waits_total", Help: "Reconciles postponed because the cache did not show the own writes of the controller.",
 	}, []string{"controller"})
 	clustersWaiting = prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "slipway_clusters_waiting_to_start", Help: "New clusters whose keys and Machines wait for their turn in this process.",
+		Name: "slipway_clusters_waiting_to_start", Help: "New clusters whose keys and Machines are queued in this process.",
 	})
 )
 

@@ -163,7 +163,7 @@ func (p *hostPool) testInstallationFaults(host *testhosts.Host) {
 	p.waitForHostMachine("InstallationFailed", "/opt/slipway-host", "Free ")
 	log, err := os.ReadFile(p.foregroundLog())
 	p.must(err)
-	if !regexp.MustCompile(`send the programs of \S+ to Host \S+ from byte [1-9]`).Match(log) {
+	if !regexp.MustCompile(`send the binaries of \S+ to Host \S+ from byte [1-9]`).Match(log) {
 		p.t.Error("the upload did not continue where it was interrupted")
 	}
 

@@ -63,7 +63,7 @@ func decide(s Snapshot, progress authorities.Progress) plan.Decision {
 		return s.Gate.Hold().RecheckAt(s.Now.Add(recheckHeld)) // the request can be withdrawn until then
 	case progress.Step == 0:
 		first := authorities.Progress{Request: s.Cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], Step: 1, Expires: s.Expires}
-		return plan.Act("StartingRotation", "", record(s, first, "a rotation of the authorities is requested"))
+		return plan.Act("StartingRotation", "", record(s, first, "a rotation of the CAs is requested"))
 	case s.ControlPlanePaused:
 		return block(s, fmt.Sprintf("KubeadmControlPlane %s is paused; resume it", s.Cluster.Spec.ControlPlaneRef.Name))
 	case progress.Marked && len(markedMachines(s)) > 0:
@@ -123,7 +123,7 @@ func publish(s Snapshot, progress authorities.Progress) *plan.Decision {
 		var actions []plan.Action
 		for _, update := range s.Updates {
 			ref := plan.Ref{GroupVersionKind: secretKind, Namespace: s.Cluster.Namespace, Name: update.Name, UID: update.UID}
-			actions = append(actions, replaceData(ref, update.ResourceVersion, update.Data, "new Machines get their authorities from it"))
+			actions = append(actions, replaceData(ref, update.ResourceVersion, update.Data, "new Machines get their CAs from it"))
 		}
 		return new(plan.Act("UpdatingAuthorities", "", actions...))
 	case !s.Workload.OK():
@@ -131,11 +131,11 @@ func publish(s Snapshot, progress authorities.Progress) *plan.Decision {
 	case workload.Problem != "":
 		return new(block(s, workload.Problem))
 	case workload.ClusterInfo != nil:
-		return new(plan.Act("UpdatingClusterInfo", "", updateConfigMap(s, workload.ClusterInfo, "joining Machines trust the authorities in it")))
+		return new(plan.Act("UpdatingClusterInfo", "", updateConfigMap(s, workload.ClusterInfo, "joining Machines trust the CAs in it")))
 	case progress.Marked && !s.KubeconfigCurrent:
 		return wait("WaitingForKubeconfig", "waiting for the control plane to renew the admin kubeconfig")
 	case progress.Marked && workload.PodsLackAuthority:
-		return wait("WaitingForRootCA", "waiting for kube-controller-manager to publish the new authority in the ConfigMaps kube-root-ca.crt")
+		return wait("WaitingForRootCA", "waiting for kube-controller-manager to publish the new CA in the ConfigMaps kube-root-ca.crt")
 	default:
 		return nil
 	}
@@ -149,7 +149,7 @@ func finishStep(s Snapshot, progress authorities.Progress) plan.Decision {
 	}
 	var actions []plan.Action
 	if authentication := s.Workload.Value.Authentication; authentication != nil {
-		actions = append(actions, updateConfigMap(s, authentication, "API servers add authorities to it, but remove only expired ones"))
+		actions = append(actions, updateConfigMap(s, authentication, "API servers add CAs to it, but remove only expired ones"))
 	}
 	return plan.Act("FinishingRotation", "", append(actions, record(s, authorities.Progress{Request: progress.Request}, reason))...)
 }

@@ -32,7 +32,7 @@ func markMachines(s Snapshot, progress authorities.Progress) plan.Decision {
 		}
 	}
 	progress.Marked = true
-	return plan.Act("MarkingMachines", "", append(actions, record(s, progress, "later Machines get the authorities of this step"))...)
+	return plan.Act("MarkingMachines", "", append(actions, record(s, progress, "later Machines get the CAs of this step"))...)
 }
 
 func mark(kind schema.GroupVersionKind, object metav1.Object) plan.Action {

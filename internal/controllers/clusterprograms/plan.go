@@ -50,7 +50,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	var actions []plan.Action
 	for _, build := range s.Builds {
 		if build.Running || build.Ended.IsZero() {
-			running = append(running, fmt.Sprintf("getting %s: %s", build.Need, cmp.Or(build.Output, "waiting for its turn")))
+			running = append(running, fmt.Sprintf("getting %s: %s", build.Need, cmp.Or(build.Output, "waiting in the queue")))
 		} else {
 			failed = append(failed, fmt.Sprintf("cannot get %s: %s", build.Need, build.Output))
 		}

@@ -30,7 +30,7 @@ func updateNotes(s state, proposal restore.Proposal) []string {
 	case canRevert(inplace.RecordOf(target), proposal):
 		return []string{fmt.Sprintf("Machine %s returns to %s, and to the settings from before its update in place.", target.Name, target.Spec.Version)}
 	}
-	return []string{fmt.Sprintf("Machine %s keeps the programs of its update in place. "+
+	return []string{fmt.Sprintf("Machine %s keeps the binaries of its update in place. "+
 		"If they do not start, slipway why names the next steps.", target.Name)}
 }
 
@@ -81,5 +81,5 @@ func isReverted(s state) bool {
 func confirmRevert(s state) plan.Decision {
 	update := inplace.RecordOf(s.target).At(inplace.CleaningUp, s.Now)
 	update.Damaged, update.Irreversible = false, false
-	return act("", inplace.Write(s.target, update, "its API answers with the programs from before its update"))
+	return act("", inplace.Write(s.target, update, "its API answers with the binaries from before its update"))
 }

@@ -112,8 +112,8 @@ func decide(s Snapshot) plan.Decision {
 	case startsRestoredEtcd(s):
 		return initializeRestored(s)
 	case joinHeld(s):
-		return plan.Wait("JoinHeld", fmt.Sprintf("Machine %s has to wait for its turn to join: control-plane Machines join one by one, "+
-			"and the control plane removes the annotation %s when the turn comes", s.Machine.Name, bootstrapv1.HoldJoinAnnotation))
+		return plan.Wait("JoinHeld", fmt.Sprintf("Machine %s is queued to join: control-plane Machines join one at a time, "+
+			"and the control plane removes the annotation %s when this one is next", s.Machine.Name, bootstrapv1.HoldJoinAnnotation))
 	case controlPlaneInitialized(s.Cluster):
 		return join(s)
 	case isControlPlane(s) && canInitialize(s.Config.Spec):
@@ -128,7 +128,7 @@ func decide(s Snapshot) plan.Decision {
 func ownerProblem(s Snapshot) *plan.Decision {
 	switch {
 	case s.Owner == nil:
-		return new(plan.Wait("WaitingForOwner", "no Machine has claimed this KubeadmConfig yet; a Machine claims it when its spec.bootstrap.configRef names it"))
+		return new(plan.Wait("WaitingForOwner", "no Machine owns this KubeadmConfig yet; a Machine becomes its owner when its spec.bootstrap.configRef names it"))
 	case s.Owner.Kind != machineKind.Kind:
 		return new(plan.Block("OwnerNotServed", fmt.Sprintf("its owner is %s %s; this version creates bootstrap data for Machines and MachinePools only", s.Owner.Kind, s.Owner.Name)))
 	case s.Machine == nil:

@@ -90,7 +90,7 @@ func checkNoRebuild(s *state, _ *machineState) *remediationRefusal {
 // checkJoinNotHeld refuses Machines without a Node that are not at fault: the control plane holds their join.
 func checkJoinNotHeld(_ *state, machine *machineState) *remediationRefusal {
 	if machine.joinHeld {
-		return deferRemediation("it waits for its turn to join, because control-plane Machines join one by one")
+		return deferRemediation("it is queued to join, because control-plane Machines join one at a time")
 	}
 	return nil
 }

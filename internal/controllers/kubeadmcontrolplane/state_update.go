@@ -45,7 +45,7 @@ func routeOf(s *state, machine *machineState) route.Route {
 		return route.Route{Change: change, Obstacle: reasons[0]}
 	}
 	if change.Renew && change.OwnAuthority {
-		return route.Route{Change: change, Obstacle: "its certificates expire, and your own authority signs them"}
+		return route.Route{Change: change, Obstacle: "its certificates expire, and your own CA signs them"}
 	}
 	if !s.Template.OK() || machine.Config == nil || machine.Infrastructure == nil || machine.Infrastructure.Object == nil {
 		return route.Route{Change: change, Pending: cmp.Or(s.Template.Err, "its objects cannot be read")}

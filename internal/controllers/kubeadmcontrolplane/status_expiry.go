@@ -98,7 +98,7 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 	case paused:
 		certificates.nextStep = "no rollout renews them while " + cause + "; resume it"
 	case s.Certificates[credentials.ClusterCA].KeyMissing:
-		certificates.nextStep = "your own authority signs them; put new ones into the files of spec.kubeadmConfigSpec, and " + replaceMachinesStep(s)
+		certificates.nextStep = "your own CA signs them; put new ones into the files of spec.kubeadmConfigSpec, and " + replaceMachinesStep(s)
 	case days == 0 && (strategy != inplace.Replace || onHosts || slices.ContainsFunc(s.Machines, volumes.Held)):
 		certificates.nextStep = "set " + field + " to 30, so that a rollout renews them now and in future"
 	case days == 0:
@@ -172,7 +172,7 @@ func authorityCertificates(s *state) []expiringCertificate {
 		case purpose == credentials.APIServerEtcdClient:
 			subject, nextStep = "the client certificate for the external etcd in ", "put a new one into the Secret, and "+replaceMachinesStep(s)
 		case credentials.SuppliedByUser(s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration, purpose):
-			nextStep = "put the new authority of the external etcd into the Secret, and " + replaceMachinesStep(s)
+			nextStep = "put the new CA of the external etcd into the Secret, and " + replaceMachinesStep(s)
 		case certificate.KeyMissing:
 			nextStep = fmt.Sprintf("its key is kept elsewhere: sign a new certificate for the same key there, put it into the Secret as %s, and %s", credentials.CertKey, replaceMachinesStep(s))
 		}
@@ -189,7 +189,7 @@ func authorityStep(s *state, certificate Certificate) string {
 		// A rotation would be refused.
 		return "sign a new certificate for the same key, as docs/guides/certificates.md describes"
 	}
-	return fmt.Sprintf("replace the authorities with \"slipway rotate authorities %s -n %s\"", s.Cluster.Name, s.Cluster.Namespace)
+	return fmt.Sprintf("replace the CAs with \"slipway rotate authorities %s -n %s\"", s.Cluster.Name, s.Cluster.Namespace)
 }
 
 // lastsAsLongAsAuthority reports whether only a new authority can renew a certificate. Another one of the same authority would

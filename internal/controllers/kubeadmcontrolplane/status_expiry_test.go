@@ -138,7 +138,7 @@ func TestWarningKeepsMachinesInPlace(t *testing.T) {
 func TestOwnAuthorityPreventsRenewalInPlace(t *testing.T) {
 	snapshot := expiringMachine()
 	snapshot.Certificates = map[credentials.Purpose]Certificate{credentials.ClusterCA: {KeyMissing: true}}
-	if s := newState(snapshot); !strings.Contains(routeOf(s, s.all[0]).Obstacle, "your own authority") {
+	if s := newState(snapshot); !strings.Contains(routeOf(s, s.all[0]).Obstacle, "your own CA") {
 		t.Errorf("the way is: %s", routeOf(s, s.all[0]).Way())
 	}
 }

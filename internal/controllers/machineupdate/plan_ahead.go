@@ -35,11 +35,11 @@ func stageAhead(s Snapshot) plan.Decision {
 		return act(remove, forget)
 	case s.Ahead.Staged:
 		staging.Ended = true
-		return act(inplace.WriteStaging(s.Machine, staging, "its node has the programs"))
+		return act(inplace.WriteStaging(s.Machine, staging, "its node has the binaries"))
 	case s.LastFailure.Of(send):
 		staging.Ended = true
 		staging.Problem = records.Short(s.LastFailure.Message)
-		return act(inplace.WriteStaging(s.Machine, staging, "it gets the programs at its turn"), remove)
+		return act(inplace.WriteStaging(s.Machine, staging, "it gets the binaries when its update begins"), remove)
 	}
 	return act(send)
 }

@@ -61,7 +61,7 @@ func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Clust
 func ReadControlPlane(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (found *controlplanev1.KubeadmControlPlane, problem string, err error) {
 	ref := cluster.Spec.ControlPlaneRef
 	if ref.APIGroup != controlplanev1.GroupVersion.Group || ref.Kind != "KubeadmControlPlane" {
-		return nil, "spec.controlPlaneRef names no KubeadmControlPlane; rotate the authorities with the tools of your control plane", nil
+		return nil, "spec.controlPlaneRef names no KubeadmControlPlane; rotate the CAs with the tools of your control plane", nil
 	}
 	found = &controlplanev1.KubeadmControlPlane{}
 	switch err := reader.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name}, found); {
@@ -98,7 +98,7 @@ var authorityFiles = []string{
 func controlPlaneRefusal(spec controlplanev1.KubeadmControlPlaneSpec) string {
 	config := spec.KubeadmConfigSpec.ClusterConfiguration
 	if credentials.HasExternalEtcd(config) {
-		return "uses an external etcd, whose authority Slipway cannot replace; renew the certificates as docs/guides/certificates.md describes"
+		return "uses an external etcd, whose CA Slipway cannot replace; renew the certificates as docs/guides/certificates.md describes"
 	}
 	// Kubelets of step 3 may get their certificates from the old authority. In step 5, only their own API server accepts them.
 	const gate = "ControlPlaneKubeletLocalMode"

@@ -151,7 +151,7 @@ func (c *connection) checkLink(ctx context.Context, link *link) error {
 	}
 	if c.connections.rotatesAuthorities(ctx, c.cluster) && c.kubeconfigChanged(ctx, link) {
 		// Probes would succeed over the open connection, while new connections fail.
-		return errors.New("the authorities changed; connecting with the new kubeconfig")
+		return errors.New("the CAs changed; connecting with the new kubeconfig")
 	}
 	return nil
 }

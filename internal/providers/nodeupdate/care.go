@@ -45,7 +45,7 @@ func (c Care) Operate(ctx context.Context, operation plan.Operation) error {
 	case hostcare.Rejoin:
 		call.Args = []string{"rejoin"}
 	default:
-		return fmt.Errorf("perform %T: this is no operation for the care of a host", operation)
+		return fmt.Errorf("perform %T: this is no operation for the maintenance of a host", operation)
 	}
 	return c.Agent.Run(ctx, on.node, call)
 }

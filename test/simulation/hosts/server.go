@@ -64,7 +64,7 @@ func (e scriptError) Error() string         { return e.message }
 func (e scriptError) FailureReason() string { return e.reason }
 
 var (
-	errNotOurs  = scriptError{"HostLost", "the host does not have this machine's claim"}
+	errNotOurs  = scriptError{"HostLost", "the host is not assigned to this machine"}
 	errDiskFull = errors.New("the host's disk is full; free some space in /var/lib and /opt")
 )
 

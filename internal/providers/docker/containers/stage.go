@@ -58,7 +58,7 @@ func (c *Client) StageImage(ctx context.Context, spec StageSpec) error {
 		err = c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error { return c.stage(ctx, spec) })
 	}
 	if err := errors.Join(err, c.removeStager(context.WithoutCancel(ctx), spec.Machine)); err != nil {
-		return fmt.Errorf("copy the programs of image %s: %w", spec.Image, withHint(err))
+		return fmt.Errorf("copy the binaries of image %s: %w", spec.Image, withHint(err))
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func invariants(s Snapshot, decided plan.Plan[hostsv1.HostStatus]) []string {
 		stopsOrCleans := operates && !admits && !leads
 		assignmentEnded := s.Host.Spec.Claim != nil && s.Host.Spec.Claim.Phase != hostsv1.ClaimActive
 		if stopsOrCleans && !assignmentEnded {
-			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose claim has ended", action))
+			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose assignment has ended", action))
 		}
 	}
 	return violations

@@ -64,7 +64,7 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 	case claim.Phase == hostsv1.ClaimQuarantined:
 		return plan.Block(string(hostsv1.HostQuarantined), fmt.Sprintf("%s; then run slipway host release %s", claim.Message, host.Name))
 	case s.Machine == nil && s.Inspection.Problem == nil && !hasClaim(s):
-		return plan.Act("Releasing", "", hosts.SetClaim(host, nil, "no machine has this claim, and nothing of it is on the host"))
+		return plan.Act("Releasing", "", hosts.SetClaim(host, nil, "no machine has this assignment, and nothing of it is on the host"))
 	case s.Machine == nil:
 		return plan.Block("MachineMissing", fmt.Sprintf("HostMachine %s does not exist or has another Host, and its node may still run; "+
 			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name))
@@ -111,7 +111,7 @@ func planRelease(s Snapshot) plan.Decision {
 		return quarantine("the clean-up failed: "+failure.Message, "it cannot be cleaned")
 	}
 	return plan.Act(string(hostsv1.HostCleaning), "the host is being cleaned",
-		operations.Do(operations.Clean{On: on(s)}, "its claim is released").Taking(plan.Elsewhere))
+		operations.Do(operations.Clean{On: on(s)}, "its assignment has ended").Taking(plan.Elsewhere))
 }
 
 func on(s Snapshot) operations.On {

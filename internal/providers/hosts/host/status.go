@@ -31,7 +31,7 @@ func findings(s Snapshot) []hostsv1.Finding {
 	case s.Inspection.Problem != nil:
 		return []hostsv1.Finding{s.Inspection.Problem.Finding()}
 	case claim == nil && facts.ClaimID != "":
-		return claimError("the host has a claim that this Host does not know: "+cmp.Or(facts.ClaimOwner, facts.ClaimID),
+		return claimError("the host is assigned to a machine that this Host does not know: "+cmp.Or(facts.ClaimOwner, facts.ClaimID),
 			shell.Command("delete that machine in its management cluster; if that is gone, run slipway host release %s%s --force", s.Host.Name, namespace))
 	case claim == nil:
 		return append(hosts.CheckFree(s.Host, facts, s.Others), trafficFindings(s)...)
@@ -41,7 +41,7 @@ func findings(s Snapshot) []hostsv1.Finding {
 			shell.Command("if the cluster has lost its API, add all its hosts, and run slipway recover cluster %s%s; otherwise see slipway why cluster %s%s",
 				claim.Cluster, namespace, claim.Cluster, namespace)), hosts.CheckFree(s.Host, facts, s.Others)...)
 	case hasClaimFile(s.Machine) && !hasClaim(s):
-		return claimError("the host has lost the claim of HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
+		return claimError("the host has lost its assignment to HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
 			"delete its Machine to replace it")
 	case hasClaimFile(s.Machine) && facts.Stopped:
 		return claimError("the node of HostMachine "+claim.Machine+" was stopped by a release that this Host does not know, as after a restore",

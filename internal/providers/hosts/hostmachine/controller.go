@@ -132,7 +132,7 @@ func invariants(s Snapshot, decided plan.Plan[hostsv1.HostMachineStatus]) []stri
 	var violations []string
 	for _, action := range decided.Actions {
 		if action.Verb() == "operate" && !holdsActiveClaim(s) {
-			violations = append(violations, fmt.Sprintf("%s: change only a host whose Host has this machine's active claim", action))
+			violations = append(violations, fmt.Sprintf("%s: change only a host whose Host is actively assigned to this machine", action))
 		}
 	}
 	return violations

@@ -61,7 +61,7 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Block(s.Problem.Reason, fmt.Sprintf("Host %s: %s", s.Host.Name, s.Problem)).RecheckAt(s.Now.Add(time.Minute))
 	// A claim file without an installation may come from a command that arrived after a release. The bootstrap would then run twice.
 	case hostForgotClaim(s) && (s.Progress == nil || s.Progress.Installed):
-		return plan.Act("Claiming", "", claimHost(s, s.Host, s.HostMachine.Spec.Claim.ID, "the host has the machine's claim file"))
+		return plan.Act("Claiming", "", claimHost(s, s.Host, s.HostMachine.Spec.Claim.ID, "the host has recorded its assignment to the machine"))
 	case !holdsActiveClaim(s) || s.Progress != nil && s.Progress.ClaimID != s.HostMachine.Spec.Claim.ID:
 		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf(
 			"Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it", s.HostMachine.Spec.Claim.Host, s.Machine.Name))
@@ -87,7 +87,7 @@ func planDeletion(s Snapshot) plan.Decision {
 		released := &hostsv1.HostClaim{ID: claim.ID, Machine: s.HostMachine.Name, Phase: hostsv1.ClaimReleasing}
 		return plan.Act(clusterv1.DeletingReason, "", hosts.SetClaim(s.Host, released, "its HostMachine is being deleted"))
 	case !hosts.Holds(s.HostMachine, s.Host):
-		return finish("no Host has its claim")
+		return finish("no Host is assigned to it")
 	case s.Host.Spec.Claim.Phase == hostsv1.ClaimActive:
 		loss := losses.OfMachine(s.Cluster, s.Machine)
 		if hold := losses.HoldHost(loss, s.Now); hold != nil {

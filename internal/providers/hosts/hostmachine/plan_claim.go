@@ -33,7 +33,8 @@ func planClaim(s Snapshot) plan.Decision {
 	providerID := fmt.Sprintf("%s%s/%s", hosts.ProviderIDPrefix, s.Host.Name, claim.ID)
 	return plan.Act("Claiming", "",
 		operations.Do(operations.Claim{On: on(s), Owner: owner}, "so that no other management cluster takes it"),
-		hosts.PatchSpec(hosts.MachineKind, s.HostMachine, "the host has its claim file", plan.PatchOperation{Op: "add", Path: "/spec/providerID", Value: providerID}))
+		hosts.PatchSpec(hosts.MachineKind, s.HostMachine, "the host has recorded its assignment",
+			plan.PatchOperation{Op: "add", Path: "/spec/providerID", Value: providerID}))
 }
 
 // unusable returns why the machine gives its Host back; empty if it keeps it. The Host's status may be old, so this checks again.
@@ -42,7 +43,7 @@ func unusable(s Snapshot) string {
 	case s.Problem != nil:
 		return s.Problem.Error()
 	case s.Facts.ClaimID != "" && s.Facts.ClaimID != s.HostMachine.Spec.Claim.ID:
-		return "the host has another claim: " + s.Facts.ClaimOwner
+		return "the host is already assigned to " + s.Facts.ClaimOwner
 	case len(hosts.Unreserved([]hostsv1.Host{*s.Host}, s.OtherClusters)) == 0:
 		return "its address has become the endpoint of another cluster"
 	}

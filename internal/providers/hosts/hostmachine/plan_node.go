@@ -80,11 +80,11 @@ func planInstallation(s Snapshot) plan.Decision {
 	}
 	bundle, found := s.Bundles[version]
 	if !found {
-		return plan.Block(hostsv1.BundleNotAvailableReason, fmt.Sprintf("the controllers have no programs of %s for %s hosts; run %s",
+		return plan.Block(hostsv1.BundleNotAvailableReason, fmt.Sprintf("the controllers have no binaries of %s for %s hosts; run %s",
 			version, system.Architecture, buildCommand(s, version))).RecheckAt(s.Now.Add(recheckInterval))
 	}
 	if end := lifecycle.Created(s.HostMachine).Add(headStart); s.BeforeFirst && s.Now.Before(end) {
-		return plan.Wait("WaitingForHost", "the first control plane gets its programs first").RecheckAt(end)
+		return plan.Wait("WaitingForHost", "the first control plane gets its binaries first").RecheckAt(end)
 	}
 	if decided, needed := upload(s, bundle.Agent, bundle.Node); needed {
 		return decided
@@ -97,7 +97,7 @@ func planInstallation(s Snapshot) plan.Decision {
 		settings.Endpoint = &operations.Endpoint{Address: virtual.String(), Port: hosts.APIServerPort(s.Cluster)}
 	}
 	return plan.Act("Installing", fmt.Sprintf("installing %s on Host %s", version, s.Host.Name),
-		operations.Do(operations.Install{On: on(s), Agent: bundle.Agent.SHA256, Settings: settings}, "the host has received the programs"))
+		operations.Do(operations.Install{On: on(s), Agent: bundle.Agent.SHA256, Settings: settings}, "the host has received the binaries"))
 }
 
 func buildCommand(s Snapshot, version string) string {

@@ -42,7 +42,7 @@ func answerOwner(s Snapshot) plan.Action {
 
 func replaceable(s Snapshot) metav1.Condition {
 	if s.HostMachine.Spec.Claim != nil && hostForgotClaim(s) {
-		return conditions.Unknown(repair.Condition, "Claiming", fmt.Sprintf("it claims Host %s again", s.Host.Name))
+		return conditions.Unknown(repair.Condition, "Claiming", fmt.Sprintf("Host %s is being assigned to it again", s.Host.Name))
 	}
 	if s.Repair == nil { // the machine has lost its Host already
 		return conditions.True(repair.Condition, hostsv1.HostLostReason, "")
@@ -64,7 +64,7 @@ func replaceable(s Snapshot) metav1.Condition {
 	if !s.Repair.HasBundle[next.Status.System.Architecture] {
 		s.Host = next
 		return conditions.False(repair.Condition, hostsv1.BundleNotAvailableReason,
-			"the controllers have no programs for a new Machine; run "+buildCommand(s, s.Machine.Spec.Version))
+			"the controllers have no binaries for a new Machine; run "+buildCommand(s, s.Machine.Spec.Version))
 	}
 	switch {
 	case s.Repair.Spare != nil && wasRefusedWithin(s, spareDelay):

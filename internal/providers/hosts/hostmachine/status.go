@@ -49,7 +49,7 @@ func status(s Snapshot, outcome plan.Outcome) hostsv1.HostMachineStatus {
 		claimed, bootstrap, healthy, deleting, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.HostMachine)))
 	if s.LacksBundle {
 		lacks := conditions.False(hosts.BundleCondition, hostsv1.BundleNotAvailableReason,
-			"the controllers have no programs to replace or add a machine; on their machine, run "+buildCommand(s, s.Machine.Spec.Version))
+			"the controllers have no binaries to replace or add a machine; on their machine, run "+buildCommand(s, s.Machine.Spec.Version))
 		next.Conditions = append(next.Conditions, conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, lacks)...)
 	}
 	return next

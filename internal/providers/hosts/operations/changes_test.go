@@ -26,7 +26,7 @@ until [ "$(stat -c %%s "$CONTROL/ready")" = %d ]; do sleep 0.05; done; command l
 	group.Wait()
 	winner := slices.Index(results, nil)
 	for i, err := range results {
-		if want := fmt.Sprint("the host has another claim: Machine ", winner); i != winner && fmt.Sprint(err) != want {
+		if want := fmt.Sprint("the host is already assigned to Machine ", winner); i != winner && fmt.Sprint(err) != want {
 			t.Errorf("claim %d: got %v, want %s", i, err, want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestOperationsNeedTheClaim(t *testing.T) {
 		before := h.tree() + contentOf(h.control+"/log")
 		on := claimed(id)
 		for _, operation := range append(h.installation(id)[first:], ImportImages{On: on, Version: "v1"}, HandOver{on}, StartBootstrap{On: on}) {
-			h.refuses(operation, hostsv1.HostLostReason, "claim")
+			h.refuses(operation, hostsv1.HostLostReason, "assigned")
 		}
 		if _, _, code, _ := (heldNode{h, id}).Exec(t.Context(), []string{"true"}, nil); code != exitNotOurs {
 			t.Errorf("claim %q: a held command ends with %d", id, code)

@@ -51,7 +51,7 @@ func (c *Client) Bundle(version, architecture string) (Bundle, error) {
 
 func describeBundle(found bundles.Bundle) Bundle {
 	return Bundle{
-		Agent: describeFile("the agent", found.Agent), Node: describeFile("the programs of "+found.Version, found.Node),
+		Agent: describeFile("the agent", found.Agent), Node: describeFile("the binaries of "+found.Version, found.Node),
 		Addons: describeFile("the add-on images of "+found.Version, found.Addons),
 	}
 }

@@ -58,7 +58,7 @@ type Claim struct {
 	Owner string
 }
 
-func (o Claim) String() string { return "create the claim file on Host " + o.Host }
+func (o Claim) String() string { return "record the assignment on Host " + o.Host }
 
 // Upload sends a file of a bundle from an offset on. It stops after some seconds, so that the next plan can report and decide again.
 type Upload struct {
@@ -79,7 +79,7 @@ type Install struct {
 }
 
 func (o Install) String() string {
-	text := fmt.Sprintf("install the programs of a node at %s on Host %s", o.Settings.NodeAddress, o.Host)
+	text := fmt.Sprintf("install the binaries of a node at %s on Host %s", o.Settings.NodeAddress, o.Host)
 	if endpoint := o.Settings.Endpoint; endpoint != nil {
 		text += fmt.Sprintf(", with the virtual IP %s for port %d", endpoint.Address, endpoint.Port)
 	}

@@ -26,8 +26,8 @@ fail() { echo "$1" >&2; exit "${2:-1}"; }
 claimed() { [ -n "$1" ] && [ "$(head -n 1 "$dir/claim" 2>/dev/null)" = "$1" ]; }
 releasing() { [ "$dir/releasing" -ef "$dir/claim" ]; }
 store() { printf '%s\n' "$2" | cat > "$1" && sync -d "$1"; }
-ours() { claimed "$1" && ! releasing || fail "the host does not have this machine's claim" 70; }
-hold() { ours "$1"; exec 8<"$dir/claim"; flock -s -w 30 8 || fail "the claim file stays locked"; ours "$1"; }
+ours() { claimed "$1" && ! releasing || fail "the host is not assigned to this machine" 70; }
+hold() { ours "$1"; exec 8<"$dir/claim"; flock -s -w 30 8 || fail "$dir/claim stays locked"; ours "$1"; }
 busy() { case $(systemctl is-active $unit 2>/dev/null) in active | activating | deactivating) return 0 ;; esac; return 1; }
 job() {
   marker=$dir/done/$1; shift
@@ -47,7 +47,7 @@ if [ ! -e "$dir/claim" ]; then
   store "$dir/claim.$$" "$(printf '%s\n%s' "$1" "$2")" || exit
   output=$(ln "$dir/claim.$$" "$dir/claim" 2>&1) || [ -e "$dir/claim" ] || fail "$output"
 fi
-claimed "$1" || fail "the host has another claim: $(sed -n 2p "$dir/claim")" 70
+claimed "$1" || fail "the host is already assigned to $(sed -n 2p "$dir/claim")" 70
 ours "$1"
 flock -s -w 20 9 9<"$root/var/lib"
 mkdir -p "$dir/incoming" "$dir/done" && sync -d "$dir"`

@@ -70,7 +70,7 @@ func (u updater) Stage(ctx context.Context, staging access.Staging) (bool, error
 	}
 	bundle, err := bundles.Find("", staging.Version, architecture)
 	if err != nil {
-		return false, fmt.Errorf("the controllers have no programs of %[1]s for %[2]s hosts; run slipway image build --hosts --kubernetes-version %[1]s "+
+		return false, fmt.Errorf("the controllers have no binaries of %[1]s for %[2]s hosts; run slipway image build --hosts --kubernetes-version %[1]s "+
 			"--architecture %[2]s, and slipway pivot again if the cluster manages itself", staging.Version, architecture)
 	}
 	if done, err := u.send(ctx, node, describeBundle(bundle).Agent); !done {
