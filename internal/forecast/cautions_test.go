@@ -49,6 +49,13 @@ func TestPlanWarnsOfValidChangesThatCost(t *testing.T) {
 	}
 }
 
+func TestPlanShowsTheChangedFieldOfAGroup(t *testing.T) {
+	file := clusterFile{class: builtin.Memory, version: "v1.37.3", groups: "{class: worker, name: web, replicas: 1}, {class: worker, name: db, replicas: 1}"}
+	r := newRepository(t, file.files())
+	file.groups = strings.Replace(file.groups, "1", "2", 1)
+	r.expect(r.plan(file.files()).Text(), `\n +spec.topology.workers.machineDeployments.web.replicas: 1 -> 2\n`)
+}
+
 func TestPlanWarnsOfEndpointOfOneHost(t *testing.T) {
 	r, file := newRepository(t, nil), clusterFile{class: builtin.Hosts, version: "v1.37.3"}
 	r.addHosts(t, 1)

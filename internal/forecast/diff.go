@@ -135,6 +135,9 @@ type differ struct {
 // switches are objects that have an effect even if they are empty. Other empty objects are no change, because clients add and drop them.
 var switches = []string{".spec.reboots"}
 
+// longLists are too long to show as a whole, as are lists of variables.
+var longLists = []string{".spec.patches", ".spec.topology.workers.machineDeployments", ".spec.topology.workers.machinePools"}
+
 // compare gets the path twice: for people, and as the names of fields, without those of items.
 func (d *differ) compare(before, after any, path string, fields []string) {
 	if equality.Semantic.DeepEqual(before, after) {
@@ -157,8 +160,9 @@ func (d *differ) compare(before, after any, path string, fields []string) {
 		return
 	}
 	change := FieldChange{Path: path[1:], From: d.redactor.Value(fields, before), To: d.redactor.Value(fields, after)}
-	// Variables and patches are too long to show as a whole. In a list with hidden values, only the path shows the change.
-	byItem := strings.HasSuffix(path, ".variables") || path == ".spec.patches" || !equality.Semantic.DeepEqual([]any{before, after}, []any{change.From, change.To})
+	isLong := strings.HasSuffix(path, ".variables") || slices.Contains(longLists, path)
+	hasHiddenValues := !equality.Semantic.DeepEqual([]any{before, after}, []any{change.From, change.To})
+	byItem := isLong || hasHiddenValues // only the path shows the change then
 	// Within the value of a variable, names are values too.
 	byItem = (byItem || d.byName) && d.redactor.Value(append(slices.Clip(fields), "name"), "any") != plan.Redacted
 	left, right = itemsByName(before), itemsByName(after)

@@ -45,8 +45,8 @@ func TestCommitRemovesFieldsOfAnyManager(t *testing.T) {
 	f.commit(base, edited(base, "v1.37.1", "v1.37.2"), "v1.37.1 -> v1.37.2")
 	f.commit(base, edited(base, ", labels: {team: a}", "", "variables: [{name: size, value: 1}], controlPlane: {replicas: 3}, ", "", "v1.37.1", "v1.37.2"),
 		"labels.team: removed", "variables.size.value: removed", "controlPlane.replicas: removed", "v1.37.1 -> v1.37.2", "!fluxcd", "!variables.default", "!77")
-	f.commit(base, edited(base, "{name: a, class: w, replicas: 1}, ", ""), `-> [{"class":"w","name":"b","replicas":77}]`)
-	f.commit(base, edited(base, "class: w, replicas: 1", "class: w"), `-> [{"class":"w","name":"a"},{"class":"w","name":"b","replicas":77}]`)
+	f.commit(base, edited(base, "{name: a, class: w, replicas: 1}, ", ""), "machineDeployments.a.name: removed", "!machineDeployments.b")
+	f.commit(base, edited(base, "class: w, replicas: 1", "class: w"), "machineDeployments.a.replicas: removed", "!a.name", "!machineDeployments.b")
 	f.commit(base, edited(base, "controlPlane: {replicas: 3}", "controlPlain: {}"), "not declared in schema")
 	old := edited(base, "v1beta2", "v1beta1", "classRef: {name: c}", "class: c")
 	f.commit(old, base, "flux: unchanged", "!: deleted")
