@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
@@ -74,6 +75,13 @@ type findings struct {
 	hook *hooks.Step
 }
 
+// builtinClassDelay is the time that the controller of settings has to create the class of the first Cluster that names it.
+const builtinClassDelay = 30 * time.Second
+
+func hasOwnBuiltinClass(cluster *clusterv1.Cluster) bool {
+	return builtin.ClassOf(cluster) != "" && topology.ClassOf(cluster).Namespace == cluster.Namespace
+}
+
 func decide(s Snapshot) (plan.Decision, findings) {
 	if !s.Cluster.Spec.Topology.IsDefined() {
 		return plan.Converge("NoTopology"), findings{}
@@ -85,6 +93,9 @@ func decide(s Snapshot) (plan.Decision, findings) {
 		return plan.Converge(clusterv1.DeletingReason), findings{}
 	}
 	found := findings{active: true}
+	if expected := lifecycle.Created(s.Cluster).Add(builtinClassDelay); s.Class == nil && hasOwnBuiltinClass(s.Cluster) && s.Now.Before(expected) {
+		return plan.Wait(clusterv1.ClusterCreatingReason, "its built-in class is being created").RecheckAt(expected), found
+	}
 	if s.Class == nil {
 		return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("ClusterClass %s does not exist: create it, or correct spec.topology.classRef", topology.ClassOf(s.Cluster))), found
 	}

@@ -26,6 +26,9 @@ import (
 // settingsGrace is the time for which a refusal must last to end a wait. It may be about objects that the same files correct.
 const settingsGrace = 5 * time.Second
 
+// settingsLag is the time in which the condition of ClusterSettings may still describe a Cluster as it was before it became ready.
+const settingsLag = 2 * time.Second
+
 // AwaitSettings returns when the written ClusterSettings have taken effect in all their Clusters. It reports each new state.
 func (p *Proposal) AwaitSettings(ctx context.Context, deadline time.Time, report func(string)) error {
 	for _, result := range p.results {
@@ -37,9 +40,14 @@ func (p *Proposal) AwaitSettings(ctx context.Context, deadline time.Time, report
 		late := func(pending string) error {
 			return fmt.Errorf("ClusterSettings %s are not applied: %s; see: %s", key, pending, why)
 		}
+		reported := false
 		err := operations.Wait{
 			Limit: deadline.Sub(wellAt), Late: late, Advice: fmt.Sprintf("the controllers continue with ClusterSettings %s, see: %s", key, why),
-			Report: func(pending string) { report("ClusterSettings " + key.String() + ": " + pending) },
+			Quiet: settingsLag,
+			Report: func(pending string) {
+				reported = true
+				report("ClusterSettings " + key.String() + ": " + pending)
+			},
 		}.Until(ctx, func(ctx context.Context) (string, error) {
 			pending, failed := p.planner.settingsState(ctx, key)
 			if !failed {
@@ -51,6 +59,9 @@ func (p *Proposal) AwaitSettings(ctx context.Context, deadline time.Time, report
 		})
 		if err != nil {
 			return err
+		}
+		if reported { // the last line must not be a problem that has passed
+			report("ClusterSettings " + key.String() + ": applied")
 		}
 	}
 	return nil
