@@ -165,7 +165,7 @@ test("a strategy for updates in place shows the way of each machine", async () =
   await page.getByLabel("Update in place").selectOption("only");
   await card(page, "Changes").waitFor({ state: "detached" });
   await plan(page);
-  assert.match(await card(page, "Result").innerText(), /allow new Machines with the annotation/);
+  assert.match(await card(page, "Result").innerText(), /allow new Machines with updateStrategy/);
 });
 
 test("the plan of an upgrade warns if the workload cluster cannot be asked", async () => {

@@ -172,7 +172,7 @@ func planAddon(s Snapshot, name string) step {
 // poolProblem returns the wait for addresses that MetalLB can use; zero if the Cluster has them.
 func poolProblem(s Snapshot) step {
 	if addons.Addresses(s.Cluster) == "" {
-		return waitIn(addons.Lacking, "it has no addresses, which --load-balancer-addresses names, or the setting "+effective.NodeAddresses, 0)
+		return waitIn(addons.Lacking, "it has no addresses; set loadBalancer.addresses or "+effective.NodeAddresses+" in ClusterSettings", 0)
 	}
 	ranges, err := addons.ParseRanges(addons.Addresses(s.Cluster))
 	if err != nil {

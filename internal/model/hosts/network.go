@@ -184,7 +184,7 @@ func (n Need) networkMismatch(host *hostsv1.Host) string {
 		return fmt.Sprintf("not in the network of the virtual IP %s (%s)", n.VirtualIP, remedy)
 	case n.oneNetwork && outside:
 		return fmt.Sprintf("not in the subnet of %s, which the default Pod network needs without its tunnel "+
-			"(%s; or enable that as docs/concepts/pod-network.md describes)",
+			"(%s; or enable that as docs/guides/update-slipway.md describes)",
 			n.network, remedy)
 	case n.acceptsRoutes(host):
 		return ""

@@ -54,5 +54,6 @@ const NotPossibleReason = "InPlaceUpdateNotPossible"
 
 // NotPossibleMessage adds the next step to the cause of NotPossibleReason.
 func NotPossibleMessage(cause string) string {
-	return fmt.Sprintf("%s; undo the change, or allow new Machines with the annotation %s=%s", cause, StrategyAnnotation, IfPossible)
+	return fmt.Sprintf("%s; undo the change, or allow new Machines with updateStrategy: %s in ClusterSettings (or in the annotation %s, if it has one)",
+		cause, IfPossible, StrategyAnnotation)
 }
