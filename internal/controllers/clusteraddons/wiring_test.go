@@ -161,8 +161,7 @@ func (e testEnv) applyNetworkAgain() {
 
 func (e testEnv) damage() {
 	key := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: speakersKey.Namespace, Name: speakersKey.Name}}
-	key.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: "controller", UID: "1"}}
-	e.Create(key)
+	e.Must(e.Client.Patch(e.Context(), key, merge(`{"metadata":{"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"controller","uid":"1"}]}}`)))
 	agents, provisioner := ours(addons.Policies, "DaemonSet"), ours(addons.Storage, "Deployment")
 	e.Must(e.Client.Delete(e.Context(), agents))
 	e.Must(e.Client.Patch(e.Context(), provisioner, merge(`{"spec":{"replicas":0}}`)))

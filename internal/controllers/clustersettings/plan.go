@@ -140,7 +140,7 @@ func (p progress) decide(s Snapshot) plan.Decision {
 	case settings.Removed(s.Settings) != "" && !slices.ContainsFunc(p.members, func(m member) bool { return len(m.write) > 0 }):
 		return retire(s.Settings, "no Cluster has a value of the deleted settings to reset")
 	case len(actions) > 0:
-		return plan.Act("Applying", "the next Clusters get the settings", actions...)
+		return plan.Act("Applying", "applying the settings to the next wave of Clusters", actions...)
 	case p.Lost != "":
 		return plan.Block(waves.StoppedReason, p.Lost).RecheckAt(p.removalStarts)
 	}
