@@ -70,7 +70,11 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	if err := m.listVisible(ctx, clusters, m.namespace); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
-	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, diagnosis.ClassState(class))
+	state := diagnosis.ClassState(class)
+	if class.ResourceVersion == "" {
+		state = "built in; the controllers create it for the first Cluster that uses it"
+	}
+	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, state)
 	for _, condition := range class.Status.Conditions {
 		if condition.Message != "" && condition.Type != clusterv1.ReconcilingCondition {
 			fmt.Fprintf(t.out, "  %s is %s: %s\n", terminal.EscapeLine(condition.Type), condition.Status, terminal.EscapeLine(condition.Message))

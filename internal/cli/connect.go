@@ -89,6 +89,9 @@ type managementCluster struct {
 	warn func(string)
 }
 
+// originVariable is the origin of the kubeconfigs that $KUBECONFIG names.
+const originVariable = "$" + clientcmd.RecommendedConfigPathEnvVar
+
 // originUp is the origin of the kubeconfig that slipway up writes.
 const originUp = "slipway up"
 
@@ -126,7 +129,7 @@ func findKubeconfig(flag, environment, home string) kubeconfigSource {
 		}
 	}
 	if len(paths) > 0 {
-		return kubeconfigSource{paths: paths, origin: "$" + clientcmd.RecommendedConfigPathEnvVar}
+		return kubeconfigSource{paths: paths, origin: originVariable}
 	}
 	return kubeconfigSource{paths: []string{filepath.Join(home, "kubeconfig")}, origin: originUp}
 }
@@ -163,7 +166,11 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 		if s.origin == originUp {
 			return none, fmt.Errorf("no management cluster has been started yet (%s does not exist); start one with: slipway up", where)
 		}
-		return none, fmt.Errorf("kubeconfig %s (from %s) does not exist; correct %s, or start a management cluster with: slipway up", where, s.origin, s.origin)
+		advice := "correct " + s.origin
+		if s.origin == originVariable {
+			advice += ", or unset it to use the management cluster of slipway up"
+		}
+		return none, fmt.Errorf("kubeconfig %s (from %s) does not exist; %s", where, s.origin, advice)
 	}
 	rules := &clientcmd.ClientConfigLoadingRules{Precedence: s.paths, WarnIfAllMissing: false}
 	if s.explicit {

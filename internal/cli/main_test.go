@@ -158,7 +158,7 @@ func TestConnectErrors(t *testing.T) {
 	}{
 		{name: "no kubeconfig", want: []string{"no management cluster has been started yet", "slipway up"}},
 		{name: "missing file in flag", flag: dir + "/none", want: []string{dir + "/none", "--kubeconfig", "does not exist"}},
-		{name: "missing file in variable", environment: dir + "/none", want: []string{dir + "/none", "$KUBECONFIG", "does not exist"}},
+		{name: "missing file in variable", environment: dir + "/none", want: []string{dir + "/none", "$KUBECONFIG", "does not exist", "or unset it"}},
 		{name: "not a kubeconfig", flag: write("broken", "a: ["), want: []string{"broken", "is invalid", "yaml: line 1"}},
 		{name: "empty", flag: write("empty", "{}"), want: []string{"empty", "has no cluster"}},
 		{name: "a directory", flag: home, want: []string{home, "is a directory"}},

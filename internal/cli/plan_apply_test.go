@@ -22,7 +22,8 @@ func TestApplyAndScale(t *testing.T) {
 	c.expect("rollout status cluster/demo --watch=false", 0, "Workers demo-workers: its controller has not observed")
 
 	c.expect("apply --yes -f ../../examples/class/memory.yaml", 0, "Applied")
-	c.expect("describe class memory", 0, `"0s"`)
+	c.expect("describe class memory", 0, `"0s"`, "!built in")
+	c.expect("describe class slipway-hosts-v2", 0, "slipway-hosts-v2: built in; the controllers create it", "!: ready")
 	c.expect("create cluster classy --class memory --set startup=1s", 0)
 	_, manifests = c.run("create cluster classy --class memory --set startup=2s --dry-run -o yaml")
 	c.expect("plan -f "+c.file(manifests), 0, "startup.value: 1s -> 2s", "kubectl apply --server-side needs --force-conflicts")
