@@ -43,7 +43,7 @@ clusters with slipway get kubeconfig --personal. With --admin, the user is an ad
 --edit, the user also creates, changes and deletes clusters, and reads their Secrets. Machines in containers are
 privileged, so --admin and --edit make the user root on this machine, unless slipway up runs with --disable=docker.
 
-Other machines reach the API server after slipway up --listen-address.`,
+For a user on another machine, start the management cluster with slipway up --listen-address.`,
 		Example: `  slipway access grant alice --edit team-a --view classes --output-file alice.kubeconfig
   slipway access grant bob --view team-a,team-b --expires 8h --server build.example.com`,
 		Args: oneName("user"),
@@ -90,7 +90,7 @@ type accountFlags struct {
 func (f *accountFlags) addFlags(command *cobra.Command) {
 	addHomeFlag(command, &f.home)
 	f.target.addClusterFlags(command)
-	command.Flags().Lookup("kubeconfig").Usage = "kubeconfig of another management cluster than that of slipway up, for its autoscalers"
+	command.Flags().Lookup("kubeconfig").Usage = "use this management cluster instead of that of slipway up; covers only autoscalers"
 }
 
 // words repeats the flags in a suggested command.

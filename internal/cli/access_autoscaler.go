@@ -43,8 +43,9 @@ func (t *tool) accessAutoscalerCommand() *cobra.Command {
 		Long: `Give the cluster autoscaler of one cluster an account in the management cluster, and write two files that only
 you can read: ` + autoscalerKubeconfig + `, and ` + autoscalerValues + ` for its Helm chart, which contains that kubeconfig.
 
-The account resizes the cluster's groups of workers that have the autoscaler's limits, and marks their Machines
-for deletion. It reads the Machines, groups and machine templates of the namespace, and no Secrets.
+The account may resize each MachineDeployment and MachinePool of the cluster that has the autoscaler's minimum
+and maximum size, and mark their Machines for deletion. It reads the Machines, groups and machine templates of
+the namespace, and no Secrets.
 
 The autoscaler runs in the workload cluster, whose Pods must reach the management cluster. Repeat the command to
 renew the kubeconfig, and after you add a group. Earlier kubeconfigs work until they expire, or until

@@ -42,8 +42,9 @@ func (t *tool) getKubeconfigCommand() *cobra.Command {
 		Long: `Print the kubeconfig of a cluster, or write it to a file. It grants all rights in the cluster:
 --output-file creates a file that only you can read.
 
-With --personal, it has your own name and your role, viewer or administrator, and needs no right to read
-Secrets. kubectl then runs slipway, which gets certificates for some hours from the management cluster.
+With --personal, the kubeconfig identifies you by your own name, as a viewer or an administrator, and you need
+no right to read Secrets. kubectl then calls slipway to get a short-lived certificate from the management
+cluster.
 
 --merge adds a context to the file of --output-file, else to that of $KUBECONFIG, else to ~/.kube/config.
 The context has the cluster's name, with a number if that is taken. Other entries and the current context

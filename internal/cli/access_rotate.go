@@ -45,7 +45,8 @@ twice. A rotation can be paused with its Cluster, but not undone.
 All earlier kubeconfigs, client certificates and service account tokens stop working. Pods get new tokens. Get a
 new kubeconfig once the first machine is being replaced: it works during the rotation and afterwards.
 
-During a rotation the command starts no other one, so you can run it again to wait.`,
+If a rotation is in progress, the command does not start a second one, so you can run it again to wait for the
+end.`,
 		Example: `  slipway rotate authorities demo --wait
 
   # only check the cluster, and print the steps
@@ -59,7 +60,7 @@ During a rotation the command starts no other one, so you can run it again to wa
 	flags.target.addFlags(command)
 	f := command.Flags()
 	f.BoolVar(&flags.dryRun, "dry-run", false, "check the cluster and print the steps without starting them")
-	addWaitFlag(command, &flags.wait, 0, defaultRotationWait, "wait until the old authorities are dropped")
+	addWaitFlag(command, &flags.wait, 0, defaultRotationWait, "wait until the cluster trusts only the new CAs")
 	return command
 }
 
@@ -86,14 +87,14 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 		return err
 	}
 	if !started {
-		p.println("A rotation of the authorities of Cluster %s is already in progress.", key)
+		p.println("A CA rotation of Cluster %s is already in progress.", key)
 	}
 	for _, note := range rotating.ManualTasks(tree) {
 		p.println("%s", note)
 	}
 	t.noteWindow(ctx, m, key)
 	if t.windowNotice != "" {
-		t.printNote("the rotation does not wait if an authority expires within 30 days")
+		t.printNote("the rotation does not wait if a CA expires within 30 days")
 	}
 	if flags.dryRun {
 		return writeTable(t.out, rotationRows(tree))
@@ -103,17 +104,17 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 		len(authorities.Steps()), kubeconfig)
 	p.println("Earlier management backups lose their access too. A backup schedule makes a new one by itself; without one, run slipway backup FILE afterwards.")
 	if flags.wait == 0 {
-		p.println("The controllers rotate the authorities; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", name,
+		p.println("The controllers rotate the CAs; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", name,
 			operations.NamespaceFlag(key.Namespace)))
 		return nil
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
-		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new authorities", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
+		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new CAs", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
 		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotating.Steps(tree.Cluster, request) }, planned: true,
 	}, p); err != nil {
 		return err
 	}
-	p.println("Cluster %s has new authorities after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
+	p.println("Cluster %s has new CAs after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
 	return nil
 }
 

@@ -23,9 +23,10 @@ func (t *tool) tunnelCommand() *cobra.Command {
 	var file string
 	command := &cobra.Command{
 		Use: "tunnel CLUSTER [-- COMMAND...]", Short: "Use kubectl with a cluster behind a jump host",
-		Long: `Reach the API of a cluster through the SSH connections to its Hosts, as the controllers do. This needs
-the right to read their keys. A command after -- runs with the administrator's kubeconfig in $KUBECONFIG.
-With --output-file, that file works until Ctrl-C. A cluster without a jump host is reached directly.`,
+		Long: `Reach the API of a cluster through the SSH connections to its Hosts, as the controllers do. You need the right
+to read the Secrets with their SSH keys. The command after -- runs with $KUBECONFIG set to an administrator's
+kubeconfig. With --output-file, the kubeconfig is written to that file instead, and works until you press
+Ctrl-C. A cluster without a jump host is reached directly.`,
 		Example: `  slipway tunnel prod -- kubectl get nodes
   slipway tunnel prod --output-file prod.kubeconfig`,
 		Args: func(command *cobra.Command, arguments []string) error {

@@ -40,16 +40,25 @@ func (t *tool) addonsCommand() *cobra.Command {
 		Long: `Install add-ons and wait until they run: storage, load-balancer, metrics or network-policies. Missing images
 are built and loaded into the nodes. No machine is replaced.
 
-Without names you get storage, metrics and load-balancer; on hosts, the last one needs --load-balancer-addresses,
-or loadBalancer.nodeAddresses in ClusterSettings.
-network-policies must be named, because policies that were ignored until now can cut traffic.
-encryption only loads the image that network.encrypt in ClusterSettings needs, and waits for it.`,
+Without names, the command installs storage, metrics and load-balancer. On hosts, load-balancer needs
+addresses: pass --load-balancer-addresses, or set spec.loadBalancer.nodeAddresses in ClusterSettings.
+network-policies is installed only if you name it, because it starts to enforce existing NetworkPolicies,
+which can cut traffic.
+
+The name encryption is special: it does not switch encryption on, but loads the image that
+spec.network.encrypt in ClusterSettings needs, and waits for it.
+
+In a file, the ClusterSettings do the same with spec.addons, spec.loadBalancer.addresses and
+spec.network.policies.`,
 		Example: "  slipway addons enable demo\n  slipway addons enable demo network-policies",
 	})
 	disable := t.changeAddonsCommand(false, &cobra.Command{
-		Use:     "disable CLUSTER ADD-ON...",
-		Short:   "Remove add-ons from a cluster",
-		Long:    "Remove add-ons. Volumes, CRDs, namespaces and your own objects stay, and storage runs until its last volume is deleted.",
+		Use:   "disable CLUSTER ADD-ON...",
+		Short: "Remove add-ons from a cluster",
+		Long: `Remove add-ons. Volumes, CRDs, namespaces and your own objects stay, and the storage add-on keeps running
+until its last volume is deleted.
+
+In a file, remove the name from spec.addons of the ClusterSettings instead.`,
 		Example: "  slipway addons disable demo metrics",
 	})
 	return commandGroup("addons", "Manage storage, load balancer, metrics and network policies", "  slipway addons enable demo",

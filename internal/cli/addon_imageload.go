@@ -40,8 +40,8 @@ func (t *tool) imageLoadCommand() *cobra.Command {
 		Long: `Load images of the container engine, or archives in Docker's or the OCI format, into all machines of a
 cluster of containers or hosts. Archives may be compressed, and - is the standard input.
 
-The command returns when the running machines have the images. Machines that come later, or are down now,
-get them too. No machine is replaced, and kubelets do not remove the images until you forget them.`,
+The command returns when the running machines have the images. Machines that come later, or are down now, get
+them too. No machine is replaced, and kubelets do not remove the images until slipway image forget.`,
 		Example: `  slipway image load app:1 --cluster demo
   slipway image load images.tar.gz --cluster demo`,
 		Args: someImages,
@@ -54,8 +54,8 @@ func (t *tool) imageForgetCommand() *cobra.Command {
 	return t.deliveryCommand(features.Images, &cobra.Command{
 		Use:   "forget IMAGE... --cluster NAME",
 		Short: "Stop giving loaded images to the machines of a cluster",
-		Long: `Remove loaded images from the list of a cluster, and delete their stored copies. Running Pods continue.
-Kubelets remove the images when they are unused and disk space is short.`,
+		Long: `Undo slipway image load: new machines of the cluster do not get these images, and Slipway deletes its stored
+copies. Running Pods continue. Kubelets remove the images when they are unused and disk space is short.`,
 		Example:           `  slipway image forget app:1 --cluster demo`,
 		Args:              someImages,
 		ValidArgsFunction: cobra.NoFileCompletions,

@@ -22,7 +22,11 @@ func (t *tool) registriesCommand() *cobra.Command {
 		Use:   "set FILE --cluster NAME",
 		Short: "Replace the registry settings of a cluster",
 		Long: `Store a file in the format of k3s's registries.yaml in a Secret, and wait until the machines use it. No
-machine is replaced. The first settings and new credentials restart containerd, while Pods keep running.
+machine is replaced. containerd restarts when a machine gets its first settings or new credentials; Pods keep
+running.
+
+In a file for slipway apply, spec.registries.secretName of the ClusterSettings does the same: it names a
+Secret with the key registries.yaml. FILE looks like this:
 
   mirrors:
     docker.io:                    # or "*"
@@ -42,8 +46,10 @@ machine is replaced. The first settings and new credentials restart containerd, 
 		return t.setRegistries(ctx, call, settings, "The registry settings are in effect")
 	})
 	unset := t.deliveryCommand(features.Registries, &cobra.Command{
-		Use:     "unset --cluster NAME",
-		Short:   "Remove the registry settings from a cluster and its machines",
+		Use:   "unset --cluster NAME",
+		Short: "Remove the registry settings from a cluster and its machines",
+		Long: `Remove the registry settings from a cluster and its machines. In a file, an empty spec.registries.secretName
+in the ClusterSettings does the same.`,
 		Example: "  slipway registries unset --cluster demo",
 		Args:    noArguments,
 	}, func(ctx context.Context, call deliveryCall) error {

@@ -40,12 +40,12 @@ func (t *tool) backupCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up the management cluster, now or on a schedule",
-		Long: `Write one encrypted file with all that the management cluster of slipway up needs: its objects, keys
-and settings. The management cluster may run or be stopped. The file is verified before it gets its
-name.
+		Long: `Write a management backup: one encrypted file with the objects, keys and settings of the management cluster of
+slipway up, which may be running or stopped. The file appears under its name only after it has been verified.
 
-The file and the key are enough for slipway restore on any machine. The workload clusters are not in
-the backup: they keep running without the management cluster.
+The file and the key are enough for slipway restore on any machine. The data of workload clusters is not
+included; for that, see slipway snapshot and slipway volume backup. These clusters keep running without the
+management cluster.
 
 With --kubeconfig it backs up any other management cluster, such as one that manages itself. The file
 then has the objects that slipway move would take, and slipway move --from-file imports them.`,

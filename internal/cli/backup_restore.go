@@ -30,11 +30,11 @@ func (t *tool) restoreCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore the management cluster from a backup",
-		Long: `Restore the data directory of a management cluster from a backup; then start it with slipway up. It manages
-the running workload clusters again, with the same Machines.
+		Long: `Restore the data directory of a management cluster from a file of slipway backup; then start it with slipway
+up. It manages the running workload clusters again, with the same Machines.
 
-The backup is verified before anything is written. An interrupted restore can be repeated. Existing data is
-only replaced with --replace, and moved to a folder beside the new data.`,
+The backup is verified before anything is written. An interrupted restore can be repeated. If the directory
+already has data, you need --replace, which moves the old data to a folder beside the new data.`,
 		Example: `  slipway restore /mnt/backups/before-upgrade.age --key slipway.key
   slipway up --detach
 

@@ -32,8 +32,8 @@ func (t *tool) classAdoptCommand() *cobra.Command {
 		Use:   "adopt CLUSTER --class CLASS",
 		Short: "Let an existing cluster follow a ClusterClass, without replacing machines",
 		Long: `Let an existing cluster follow a ClusterClass. Its objects keep their names. The command simulates the change
-first, and refuses it if it would replace a machine: it then shows the differences, which you can remove
-with --set, or by a change of the class or the cluster.`,
+first. If a machine would be replaced, it refuses and shows how the cluster differs from the class. Remove the
+differences with --set, or by editing the class or the cluster, and run it again.`,
 		Example: `  slipway class adopt demo --class small --dry-run
   slipway class adopt demo --class small --set registry=registry.example.com`,
 		Args: oneName("cluster"),

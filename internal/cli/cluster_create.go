@@ -72,32 +72,40 @@ func (t *tool) createCommand() *cobra.Command {
 	return command
 }
 
-const createClusterHelp = `Create the objects of a cluster: Cluster, DockerCluster, KubeadmControlPlane, MachineDeployment, their
-templates, and a ClusterResourceSet for the pod network if the namespace has none. The controllers then
-create the machines; --wait shows their progress.
+const createClusterHelp = `Create a cluster from flags. The command writes a Cluster, a DockerCluster, a KubeadmControlPlane, a
+MachineDeployment, their templates, and a ClusterResourceSet for the Pod network if the namespace has none.
+The controllers then create the machines; --wait shows their progress.
 
-The cluster repairs itself: MachineHealthChecks replace a machine whose node is not Ready for ten minutes
-or whose container was deleted, if the others are healthy, but never the only control-plane machine, which
-has all data. Your own MachineHealthChecks take precedence. Control-plane machines are also replaced 30 days
-before their certificates expire. A cluster that is created without workers runs pods on its control plane
-until it has some.
+For a cluster that you want to keep, prefer a file (see slipway apply --help): spec.topology of its Cluster
+has the class, the version, the numbers of machines and variables such as endpoint, and its ClusterSettings
+have the add-ons, the network and the registries.
+
+The cluster repairs itself. A MachineHealthCheck replaces a machine if its node is not Ready for ten minutes
+or its container was deleted, provided that the other machines are healthy. A single control-plane machine is
+never replaced that way, because it has the only copy of the data. Your own MachineHealthChecks take
+precedence. Control-plane machines are also replaced 30 days before their certificates expire.
+
+A cluster that is created without workers runs Pods on its control plane until you add workers.
 
 With --provider memory there are no containers. The process of the controllers serves the API and etcd
 of the cluster, but runs no pods. Such a cluster is ready within seconds. When the process restarts, it
 restores the machines, but not the objects that you created in the cluster.
 
-With --provider hosts the machines are Hosts of slipway host add. The control planes hold --endpoint, a free
-address of their network, unless it is that of your --load-balancer, or a name, as for rented servers.
-The endpoint and the number of Hosts are checked first. A machine is replaced after twenty minutes; one whose
-host is off, only when a spare Host is free.
-Certificates are renewed in place. One control plane needs no --endpoint; it then uses the address of its Host,
-and can neither grow nor be replaced.
+With --provider hosts, the machines run on servers that you have added with slipway host add. The command
+first checks the endpoint and the number of free Hosts. --endpoint is the address of the API: a free address
+of the hosts' network, which the control planes share as a virtual IP; the address of your own load balancer,
+with --load-balancer; or a DNS name, for example for rented servers. A single control plane needs no
+--endpoint, but it then uses the address of its Host, and can neither grow nor be replaced.
 
---provider also takes an installed provider, such as aws; slipway provider list shows them. The objects are then
-the ones of its release's template, or of a --flavor. Variables come from flags and --set, else from the environment,
-else from clusterctl.yaml. --kubernetes-version has no default, because the provider needs a machine image for it.
-You install the Pod network. A template without health checks gets ones that replace a machine whose node is
-deleted, or silent for twenty minutes. Secrets are never printed.
+On hosts, an unhealthy machine is replaced after twenty minutes. If its host is off, the replacement waits for
+a free Host. Certificates are renewed in place.
+
+--provider also takes an installed provider, such as aws; slipway provider list shows them. The objects then
+come from the cluster template of the provider's release; --flavor selects another template. Variables come
+from flags and --set, else from the environment, else from clusterctl.yaml. --kubernetes-version has no
+default, because the provider needs a machine image for it. You must install a Pod network yourself. If the
+template has no MachineHealthChecks, Slipway adds some, which replace a machine whose node is deleted or has
+not reported for twenty minutes. Secrets are never printed.
 
 Containers and hosts get enforced NetworkPolicies, a default StorageClass, metrics-server and MetalLB; on hosts,
 MetalLB needs --load-balancer-addresses. With --network none, --wait returns when all nodes have joined.

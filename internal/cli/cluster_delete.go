@@ -38,8 +38,8 @@ func (t *tool) deleteClusterCommand() *cobra.Command {
 		Use:   "cluster NAME",
 		Short: "Delete a cluster and its machines",
 		Long: `Delete a cluster: first its workers, then its control plane, then its infrastructure. --wait shows each
-deleted object. Hosts are cleaned and become available; one that cannot be cleaned is quarantined.
-The data of local volumes is deleted too.
+deleted object. Hosts are cleaned and become available again. A Host that cannot be cleaned is quarantined: no
+cluster uses it until slipway host release. The data of local volumes is deleted too.
 
 For a cluster on servers or with local volumes, the command first lists the losses. At a terminal it then
 waits ten seconds, in which Ctrl-C keeps the cluster.

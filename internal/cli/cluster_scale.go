@@ -32,9 +32,13 @@ func (flags *scaleFlags) addFlags(command *cobra.Command) {
 
 const scaleHelp = `
 
-The command works with and without a ClusterClass: it writes the number into the topology of the Cluster if that
-states one. It refuses more machines than there are free Hosts, and numbers outside the limits of an autoscaler.
-Machines are drained before they are deleted. One with local volumes waits for your consent; see slipway volume.`
+In a file, spec.topology.controlPlane.replicas and spec.topology.workers.machineDeployments[].replicas of the
+Cluster do the same. The command writes these fields if the Cluster has them, and otherwise the replicas of
+the object itself.
+
+It refuses more machines than there are free Hosts, and numbers outside the limits of an autoscaler. Machines
+are drained before they are deleted. A machine with local volumes is not deleted until you move or discard
+them; see slipway volume.`
 
 func (t *tool) scaleCommand() *cobra.Command {
 	var flags scaleFlags
@@ -74,8 +78,9 @@ func (t *tool) scaleClusterCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster NAME",
 		Short: "Change the number of workers or control-plane machines of a cluster",
-		Long: "Set the number of workers of a cluster, of its control-plane machines, or both. If its topology has no\n" +
-			"workers yet, or --group names an unused class of workers, the command adds a group." + scaleHelp,
+		Long: "Set the number of workers of a cluster, of its control-plane machines, or both. For a cluster with a\n" +
+			"ClusterClass, the command adds a group of workers if there is none yet, or if --group names a worker class\n" +
+			"that the cluster does not use yet." + scaleHelp,
 		Example: `  slipway scale cluster demo --workers 3 --wait
   slipway scale cluster demo --control-planes 3
 

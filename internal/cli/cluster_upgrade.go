@@ -40,21 +40,27 @@ func (t *tool) upgradeClusterCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster NAME",
 		Short: "Upgrade a cluster to another version of Kubernetes",
-		Long: `Upgrade a cluster: first its control plane, then its MachineDeployments. For each, create a machine template
-with the new image, and set the version and the template in one write; the controllers then replace the
-machines. MachinePools get the new version and image directly. Other workers are listed and not upgraded.
-A Cluster with a ClusterClass gets the version in its topology.
+		Long: `Upgrade a cluster: first its control plane, then its workers. In a file, spec.topology.version of the Cluster
+does the same, and spec.updateStrategy of its ClusterSettings corresponds to --in-place.
 
-The command returns when the control plane is upgraded, with --wait when the workers are too. Run it again to
-resume an interrupted upgrade, or with another --image to replace machines with a wrong one. It validates the
-version, the images and the health of the control plane before it writes anything. A missing node image is
-built first, which takes minutes. It warns of removed APIs in use, budgets that allow no eviction, and webhooks
-that can block system Pods. With --wait or --control-plane-only it also waits for kube-proxy and CoreDNS.
+For a Cluster with a ClusterClass, the command sets that version. Without a class, it gives the control plane
+and each MachineDeployment the new version and a new machine template with the new image; the controllers then
+replace the machines. MachinePools get the new version and image directly. Other workers are listed and not
+upgraded.
+
+Before it writes anything, the command checks the version, the images and the health of the control plane. It
+warns of removed APIs that are in use, PodDisruptionBudgets that allow no eviction, and webhooks that can
+block system Pods. A missing node image is built first, which takes minutes.
+
+The command returns when the control plane is upgraded; with --wait, when the workers are too. With --wait or
+--control-plane-only it also waits for kube-proxy and CoreDNS. Run it again to resume an interrupted upgrade,
+or with another --image if the new machines got a wrong one.
 
 With --in-place the machines stay, with the data on their disks, and are updated one after the other. The flag
-sets the update strategy, which also applies to later changes: only (stop if a change needs new machines),
-if-possible (replace them then) or never. The machines of MachinePools are always replaced.
-A replacement waits for consent if it would destroy local volumes; see slipway volume.
+sets the update strategy, which also applies to later changes. If a change cannot be made in place, "only"
+stops and "if-possible" replaces the machines; "never" always replaces them. The machines of MachinePools are
+always replaced. A machine with local volumes is not replaced until you move or discard them; see slipway
+volume.
 
 On Hosts, each group needs --in-place, a spare Host, or a strategy that deletes old machines first (maxSurge 0).
 The command checks that before it starts, and builds the missing bundles.

@@ -25,7 +25,7 @@ const firstSteps = `  # start a management cluster, and create a cluster; add --
   # scale
   slipway scale cluster demo --workers 3 --wait
 
-  # change other settings: edit the file, and confirm the plan
+  # the usual way to change a cluster: save it as a file, edit the file, and confirm the plan
   slipway get manifest demo > demo.yaml
   slipway apply -f demo.yaml
   slipway rollout status cluster/demo
@@ -60,8 +60,13 @@ func (t *tool) plainCommands() *cobra.Command {
 		Long: `Slipway creates and operates Kubernetes clusters from declarative objects. A management cluster stores the
 objects, and controllers create workload clusters from them.
 
-Name an object as for kubectl: cluster demo, or cluster/demo. Commands use the management cluster of
---kubeconfig, else that of $KUBECONFIG, else that of slipway up.`,
+The usual way to create and change a cluster is a file with a Cluster of a built-in class, such as
+slipway-hosts-v2, and its ClusterSettings. slipway apply --help shows such a file. Commands such as create
+cluster, scale and upgrade are shortcuts that need no file.
+
+Name an object as for kubectl: cluster demo, or cluster/demo. Commands connect to the management cluster that
+--kubeconfig names. Without that flag they use $KUBECONFIG, and without both the one that slipway up has
+started.`,
 		Example:           fmt.Sprintf(firstSteps, operations.DefaultVersion),
 		Args:              noArguments,
 		RunE:              func(command *cobra.Command, _ []string) error { return command.Help() },

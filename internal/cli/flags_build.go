@@ -27,7 +27,7 @@ type buildFlags struct {
 // addFlags adds the flags of all commands that may have to download or compile Kubernetes.
 func (b *buildFlags) addFlags(command *cobra.Command) {
 	f := command.Flags()
-	f.Var(&b.from, "from", "origin of missing programs: official releases, or source to compile them (default: $SLIPWAY_FROM, else releases if the network has them)")
+	f.Var(&b.from, "from", "where to get missing binaries: release downloads them, source compiles them (default: $SLIPWAY_FROM, else release if reachable)")
 	f.Var(&b.checksum, "checksum", "checksum of the Kubernetes server archive, for a release that slipway does not know")
 	_ = command.RegisterFlagCompletionFunc("from", cobra.FixedCompletions([]cobra.Completion{
 		cobra.CompletionWithDesc(buildenv.FromRelease, "download official releases"), cobra.CompletionWithDesc(buildenv.FromSource, "compile everything"),

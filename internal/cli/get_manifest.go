@@ -17,13 +17,14 @@ func (t *tool) getManifestCommand() *cobra.Command {
 	var withSettings bool
 	command := &cobra.Command{
 		Use: "manifest CLUSTER", Aliases: []string{"manifests"}, Short: "Print the objects of a cluster as a file to edit and apply",
-		Long: `Print the objects that define a cluster, without their status and the records of controllers. With a class, that
-is the Cluster. Without one, its infrastructure, control plane, workers, templates and health checks follow.
-A note names the ClusterSettings that apply to the Cluster, and --settings includes them.
+		Long: `Print the objects that define a cluster as a file for slipway apply, without their status and the fields that
+controllers maintain. For a cluster with a class, that is only the Cluster. Otherwise its infrastructure,
+control plane, workers, templates and health checks are included. A note names the ClusterSettings that apply
+to the Cluster; --settings prints them too.
 
-The manifest has no Secrets and no Machines, so it is no backup. It does have the values of variables and
-the files of machines, which can be passwords. Get a new one for each change: an old one also has the old
-version and the old numbers of machines.`,
+The manifest has no Secrets and no Machines, so it is no backup. It does have the values of variables and the
+files of machines, which can be passwords. Get a fresh manifest before each change, because an old one still
+has the old version and the old numbers of machines.`,
 		Example: `  slipway get manifest demo > demo.yaml
 
   # after you have edited the file

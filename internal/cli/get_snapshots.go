@@ -42,7 +42,7 @@ func (t *tool) listSnapshotsCommand(command *cobra.Command) *cobra.Command {
 	t.addClusterFilter(command, &flags, "snapshots")
 	addStoreFlag(command, &place)
 	command.Short = "List the snapshots of clusters' etcd"
-	command.Long = "List the snapshots of one cluster or of all, newest first. This needs no key.\n\n" + snapshotStoreHelp
+	command.Long = "List the etcd snapshots of one cluster or of all, newest first. This needs no key.\n\n" + snapshotStoreHelp
 	command.ValidArgsFunction = t.completeClusters(&flags.target)
 	command.Args = func(command *cobra.Command, names []string) error {
 		if len(names) == 0 {

@@ -70,7 +70,7 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 	f.StringVar(&request.Jump, "jump", "", "jump host as [USER@]ADDRESS[:PORT], or none (default: ProxyJump of ~/.ssh/config)")
 	f.StringVar(&request.JumpKeyFile, "jump-key", "", "file with the private key for the jump host (default: its IdentityFile, else the host's key)")
 	f.StringArrayVar(&request.Labels, "label", nil, "label of the Hosts as KEY=VALUE; repeatable")
-	f.StringVar(&request.Site, "site", "", "name of the Hosts' network, if others have the same private addresses")
+	f.StringVar(&request.Site, "site", "", "name of the Hosts' network; needed if Hosts in another network have the same private addresses")
 	f.StringVar(&request.FailureDomain, "failure-domain", "", "failure domain of the Hosts, such as a rack")
 	f.StringVar(&request.NodeAddress, "node-address", "", "IPv4 address of the host in the cluster (default: that in the endpoint's network, else that of SSH)")
 	f.StringSliceVar(&request.IgnoreChecks, "ignore-check", nil, "accept the errors of a check: "+strings.Join(inventory.IgnorableChecks(), ", ")+"; repeatable")
@@ -83,8 +83,8 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 func (t *tool) hostCheckCommand() *cobra.Command {
 	return t.hostVerbCommand(&cobra.Command{
 		Use: "check [NAME...]", Short: "Check Hosts, and print each finding with its remedy", Args: cobra.ArbitraryArgs,
-		Long: `Make the controllers inspect the Hosts at once, all of the namespace without a name. The command fails if a
-Host has an error, or is neither Available nor Claimed.`,
+		Long: `Make the controllers inspect the named Hosts now, or all Hosts of the namespace if you name none. The command
+fails if a Host has an error, or is neither Available nor Claimed.`,
 		Example: "  slipway host check\n  slipway host check node-1",
 	}, func(ctx context.Context, m *managementCluster, v inventory.Inventory, names []string) error {
 		checked, err := v.Check(ctx, names)
@@ -103,8 +103,9 @@ func (t *tool) hostReleaseCommand() *cobra.Command {
 		Long: `Make the controllers remove the former node from each host, and wait for the result. A Host is quarantined if
 it could not be cleaned when its machine was deleted.
 
-A Foreign Host has the claim of another management cluster or of an unknown machine, as has a
-quarantined one whose HostMachine is missing. --force destroys that node.`,
+A Foreign Host is assigned to a machine that this management cluster does not know, for example one of another
+management cluster. Releasing it needs --force, which destroys the node on it. The same applies to a
+quarantined Host whose HostMachine is missing.`,
 		Example: "  slipway host release node-1",
 	}, func(ctx context.Context, _ *managementCluster, v inventory.Inventory, names []string) error {
 		if yes {
@@ -125,7 +126,7 @@ quarantined one whose HostMachine is missing. --force destroys that node.`,
 func (t *tool) hostRemoveCommand() *cobra.Command {
 	var force bool
 	command := t.hostVerbCommand(&cobra.Command{
-		Use: "remove NAME...", Short: "Remove Hosts that serve no machine", Args: someHosts,
+		Use: "remove NAME...", Short: "Remove Hosts that are not assigned to a Machine", Args: someHosts,
 		Long:    "Delete the Hosts, and the Secrets of keys that no other Host uses. Nothing changes on the hosts.",
 		Example: "  slipway host remove node-1",
 	}, func(ctx context.Context, _ *managementCluster, v inventory.Inventory, names []string) error {

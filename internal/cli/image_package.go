@@ -19,8 +19,9 @@ func (t *tool) imageAddPackageCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "add-package FILE",
 		Short: "Add Slipway's package of another architecture, for hosts that have it",
-		Long: `Check Slipway's .deb or .tar.gz for the other architecture, and keep its programs in the cache. Bundles,
-add-ons, backups of volumes and slipway pivot then need no Go for hosts of that architecture.
+		Long: `Make Slipway's binaries for another CPU architecture available, such as arm64 on an amd64 machine. FILE is
+Slipway's .deb or .tar.gz for that architecture; the command checks it and copies its binaries into the cache.
+Bundles, add-ons, volume backups and slipway pivot then work for such hosts without a Go compiler.
 
 The package must have the version of this program. Run the command as the user of slipway up, with its
 SLIPWAY_CACHE, and again after each update of Slipway. Nothing is installed on this machine.`,
@@ -38,7 +39,7 @@ SLIPWAY_CACHE, and again after each update of Slipway. Nothing is installed on t
 				p.failed()
 				return err
 			}
-			_, err = fmt.Fprintf(t.out, "Added the programs of Slipway %s for %s hosts.\n", t.wiring.Version, architecture)
+			_, err = fmt.Fprintf(t.out, "Added the binaries of Slipway %s for %s hosts.\n", t.wiring.Version, architecture)
 			return err
 		},
 	}
@@ -49,7 +50,7 @@ func (t *tool) noteMissingPackage(m *managementCluster, list []hostsv1.Host) {
 	for _, architecture := range bundles.Architectures {
 		has := func(host hostsv1.Host) bool { return host.Status.System.Architecture == architecture }
 		if slices.ContainsFunc(list, has) && m.isLocal() && machineimage.NeedsPackage(architecture) {
-			t.printNote("this machine has neither Go nor Slipway's programs for %s hosts; %s", architecture, parts.PackageAdvice(architecture))
+			t.printNote("this machine has neither Go nor Slipway's binaries for %s hosts; %s", architecture, parts.PackageAdvice(architecture))
 		}
 	}
 }

@@ -22,8 +22,9 @@ func (t *tool) checkCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster NAME",
 		Short: "Prove that a cluster runs workloads",
-		Long: `Run a Pod on each node, and check logs, exec, large packets between the Pods, a Service and DNS. Where the cluster
-selects their add-ons, also check a NetworkPolicy, a volume, a Service of type LoadBalancer and metrics.
+		Long: `Run a Pod on each node, and check logs, exec, large packets between the Pods, a Service and DNS. If the
+cluster has the matching add-ons, also check a NetworkPolicy, a volume, a Service of type LoadBalancer and
+metrics.
 
 The command works in a namespace of its own, which it removes, also after Ctrl-C. It exits with 1 if a check fails.`,
 		Example: `  slipway check cluster demo
@@ -41,7 +42,7 @@ The command works in a namespace of its own, which it removes, also after Ctrl-C
 	f := command.Flags()
 	f.StringVar(&options.Image, "image", "", "image with busybox (default: Slipway's on the nodes, else one from registry.k8s.io)")
 	addTimeoutFlag(command, &options.Timeout, 0, zeroAllowed, "time after which a check counts as failed (default: 45s, and 1s more for every 10 nodes)")
-	f.StringSliceVar(&options.Also, "also", nil, "checks to run without Slipway's add-on: policy, volume, load-balancer, metrics")
+	f.StringSliceVar(&options.Also, "also", nil, "also run these checks, for components that you have installed yourself: policy, volume, load-balancer, metrics")
 	return commandGroup("check", "Check that clusters work", "  slipway check cluster demo", command)
 }
 

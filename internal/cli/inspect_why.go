@@ -31,12 +31,13 @@ func (t *tool) whyCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "why KIND/NAME",
 		Short: "Explain why an object is not ready",
-		Long: `Follow the objects that an object waits for to the root cause: from a Cluster to its control plane and
-MachineDeployments, their Machines, and the bootstrap and infrastructure objects of those. Each line has the
-condition, its reason and its age. At the end are the next steps.
+		Long: `Find the root cause of a problem. The command follows the chain of objects that wait for each other: from a
+Cluster to its control plane and MachineDeployments, then to their Machines, and then to the bootstrap and
+infrastructure objects. Each line shows a condition, its reason and its age. The output ends with the next
+steps.
 
-KIND is written as for kubectl. It can be any kind of a cluster, also of another provider, or a class, a chart, a policy,
-settings or a task.`,
+KIND is written as for kubectl. It can be the kind of any object of a cluster, including that of another
+provider, or a ClusterClass, a chart, a policy, ClusterSettings or a VolumeTask.`,
 		Example: `  slipway why cluster/demo
   slipway why machine/demo-workers-x7k2p-4zq8d
   slipway why host/node-1

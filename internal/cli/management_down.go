@@ -19,7 +19,8 @@ func (t *tool) downCommand() *cobra.Command {
 		Use:   "down",
 		Short: "Stop the management cluster on this machine",
 		Long: `Stop the management cluster of slipway up. Its data remains, and clusters of containers keep running. To
-manage them again, run slipway up. Pods that a move or a backup of a volume has stopped are released first.
+manage them again, run slipway up. If a volume move or a volume backup has stopped Pods, they are allowed to
+run again first.
 
 Clusters in memory stop too. The next slipway up restores their machines, but not the objects that you
 created in them.

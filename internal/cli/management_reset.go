@@ -29,7 +29,8 @@ func (t *tool) resetCommand() *cobra.Command {
 		Long: `Remove the management cluster of slipway up, whether it runs or not: its clusters of containers and in memory,
 their volumes and networks, and its data. The command lists them and asks first. It ignores $KUBECONFIG.
 
-It refuses while it would orphan a cluster on hosts or in a cloud, a claimed Host, or a cluster in a move.
+It refuses if that would leave something without management: a cluster on hosts or in a cloud, a Host that is
+assigned to a Machine, or a cluster whose move is unfinished.
 
 Clusters that have moved away, backups, snapshots, images, the cache and your own files stay. After an
 interruption, repeat the command.`,

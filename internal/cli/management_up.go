@@ -101,7 +101,8 @@ runs until Ctrl-C.
 
 Without --kubernetes-version, it uses the newest available patch release of the same minor version.
 
-The packages can also start it at boot: sudo systemctl enable --now slipway@$USER`,
+If you installed Slipway from a package, systemd can start it at boot: sudo systemctl enable --now
+slipway@$USER`,
 		Example: `  # until Ctrl-C
   slipway up
 
@@ -131,7 +132,7 @@ func (flags *upFlags) addFlags(command *cobra.Command) {
 	f.IntVar(&flags.apiServerPort, ports.FlagAPIServerPort, 0, "port of the API server; 0: the previous one, or a free port")
 	f.IntVar(&flags.etcdPort, ports.FlagEtcdPort, 0, "port of etcd; 0: the previous one, or a free port")
 	addHomeFlag(command, &flags.home)
-	f.BoolVar(&flags.takeOver, datadir.FlagTakeOver, false, "use this copy of a data directory from now on, and no longer the other one")
+	f.BoolVar(&flags.takeOver, datadir.FlagTakeOver, false, "start from a copied data directory, and stop using the original")
 	f.StringVar(&flags.auditPolicy, auditlog.FlagPolicy, "", "audit policy file of the API server, default, or none for no audit log (default: the previous one)")
 	_ = command.MarkFlagFilename(auditlog.FlagPolicy, "yaml", "yml")
 	flags.from.addSourceFlag(command)

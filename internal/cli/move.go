@@ -37,9 +37,14 @@ Each cluster is checked, paused, copied, resumed in the target, and then deleted
 cannot move stays, and the others move. Shared objects, such as classes, are copied and also stay. To continue
 an interrupted move, repeat the command; to undo it, add --rollback.
 
---to-file moves the clusters into a file, encrypted like a backup, which is then their only copy. --from-file
-moves them from the file into the management cluster. Import a file only once. It also reads a file of
-slipway backup --kubeconfig, whose clusters then stay paused.
+--to-file moves the clusters into a file, which is encrypted like a management backup and is then the only
+copy of their objects. --from-file moves them from the file into the management cluster. Import a file only
+once. --from-file also reads a file of slipway backup --kubeconfig; its clusters then stay paused.
+
+--force is for a move that was interrupted after the target took a cluster over. If the target is permanently
+lost, --rollback --force resumes the cluster in the source. If the cluster has since been deleted in the
+target or has moved on, --force alone removes it from the source. With --from-file, --force imports the
+clusters paused, even from an outdated file.
 
 The exit code is 1 if a cluster stays or its move is interrupted.`,
 		Example: `  # list the objects, then move all clusters

@@ -42,10 +42,11 @@ func (t *tool) adoptCommand() *cobra.Command {
 		Long: `Replace the core, kubeadm bootstrap and kubeadm control-plane managers of Cluster API by Slipway's
 controllers, in a live management cluster. Other providers keep running.
 
-First it reports the providers and clusters, and forecasts the work of Slipway's controllers. It refuses
-if they would replace a machine, or if an object uses a feature that Slipway lacks. Then it stops the
-managers, and replaces their CRDs and webhooks. The cluster keeps a record of them: repeat the command
-after an interruption, or give everything back with --undo. It needs the rights of an administrator.`,
+First it reports the providers and clusters, and forecasts the work of Slipway's controllers. It refuses if
+they would replace a machine, or if an object uses a feature that Slipway lacks. Then it stops the managers,
+and replaces their CRDs and webhooks. The original state is saved in the cluster, so you can repeat the
+command after an interruption, or return to Cluster API's managers with --undo. It needs the rights of an
+administrator.`,
 		Example: `  slipway adopt --kubeconfig management.kubeconfig --dry-run
   slipway adopt --kubeconfig management.kubeconfig --image registry.example.com/slipway:v1.0.0
 

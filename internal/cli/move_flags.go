@@ -43,8 +43,7 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 	set.BoolVar(&f.dryRun, "dry-run", false, "run the checks and list the objects, without changing anything")
 	set.BoolVar(&f.rollback, "rollback", false, "undo an interrupted move; without --to, if its target is gone or is a file")
 	set.BoolVar(&f.force, "force", false,
-		"after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has; "+
-			"with --from-file, import clusters paused, also from an outdated file")
+		"end an interrupted move whose other side is lost, or import a file paused; see above")
 	set.BoolVar(&f.acceptChanges, "accept-changes", false, acceptChangesHelp)
 	set.BoolVar(&f.yes, "yes", false, "with --force, do not ask for confirmation")
 	addTimeoutFlag(command, &f.timeout, move.DefaultPatience, positiveOnly,

@@ -38,10 +38,12 @@ func (t *tool) pivotCommand() *cobra.Command {
 		Use:   "pivot CLUSTER",
 		Short: "Move the management cluster into a cluster that it has created",
 		Long: `Make a workload cluster the management cluster of itself and of all other clusters. The command checks the
-cluster, brings the controllers to its control planes, installs the providers, and then moves all objects. The
-cluster is protected from deletion. Its kubeconfig, in NAME.kubeconfig, is then that of the management cluster.
+cluster, starts Slipway's controllers on its control planes, installs the providers, and then moves all
+objects. The cluster is protected from deletion. From then on, use its kubeconfig, NAME.kubeconfig, for all
+slipway commands.
 
-On Docker the control planes need the engine's socket; the command offers the rollout that adds it.
+On Docker, the control planes need the socket of the container engine. If they lack it, the command offers to
+replace them with machines that have it.
 
 Repeat the command after an interruption. Run it with the new kubeconfig to update the controllers to this
 version of Slipway, which replaces no machine.`,

@@ -51,15 +51,17 @@ ClusterClass or one of its templates, and for Clusters that get another class, i
 each Cluster instead. To carry out the plan, pass the same files to slipway apply.
 
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
-controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always
-start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters,
-manifests of ClusterResourceSets, stored revisions of classes, and the approved changes of running updates in place.
-The plan does not show durations, or the work of infrastructure providers.
-Machines on Hosts get the real Hosts, so the plan shows if there are too few.
-For Helm charts it reads their Secrets, fetches and renders them, and shows their waves and the changed objects.
+controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always start.
+Nothing is written. The plan does not show durations, or the work of infrastructure providers. It does use the
+real Hosts, so it shows if there are too few. Helm charts are fetched and rendered, and the plan shows the
+objects that change and the order of the clusters.
 
-With --base, it plans the step from earlier files to these, as Flux or Argo CD take it: objects and fields that
-only the earlier files have are deleted, and the files take their fields from any other owner.`,
+The plan reads only these Secrets: kubeconfigs, to connect to workload clusters; the manifests of
+ClusterResourceSets; stored revisions of classes; the approved changes of running in-place updates; and the
+Secrets of Helm charts.
+
+--base names an earlier version of the files, and plans the change as Flux or Argo CD would make it: objects
+and fields that only the earlier files have are deleted, and the new files take over fields of other owners.`,
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
@@ -97,7 +99,7 @@ func (flags *planFlags) addFlags(command *cobra.Command, timeoutName string) {
 	f.StringVar(&flags.fieldManager, "field-manager", changes.DefaultManager, "owner of the fields, as for kubectl apply --server-side")
 	f.BoolVar(&flags.forceConflicts, "force-conflicts", false, "take over fields of other owners, as for kubectl apply --server-side")
 	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates, and the Machines that a changed class replaces")
-	f.BoolVar(&flags.pruneFields, "prune-fields", false, "remove the fields that commands have set in the objects and that the files lack")
+	f.BoolVar(&flags.pruneFields, "prune-fields", false, "remove fields that slipway commands have set, if the files omit them")
 	f.BoolVar(&flags.showValues, "show-values", false, "show values that may be secret, such as variables of classes; never the data of Secrets")
 	addLimitFlag(command, &flags.timeout, timeoutName, defaultPlanTimeout, zeroAllowed, "end the simulation after this time, with a partial result; 0: no limit")
 	addFailIfBlockedFlag(command, &flags.failIfBlocked)

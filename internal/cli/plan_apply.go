@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -36,15 +37,40 @@ func (t *tool) applyCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "apply -f FILE...",
 		Short: "Show the effects of files, ask, and apply them",
-		Long: `Create or change the objects of files: Clusters, classes, Hosts, Secrets, Namespaces, and any other kind of the
-management cluster. The command shows the plan of slipway plan, asks, and then writes exactly that. If objects of the
-plan have changed meanwhile, it refuses; with --yes it shows a new plan and applies that one, unless it would undo
-the other change. Missing node images and bundles of the planned machines are built first.
-After an interruption, run the command again.
+		Long: `Create or change the objects in files: Clusters, ClusterSettings, classes, Hosts, Secrets, or any other kind
+of the management cluster. This is the usual way to create, scale, upgrade and configure a cluster. A file
+needs only a Cluster of a built-in class and, optionally, its ClusterSettings:
 
-It uses server-side apply. A file can change the fields that commands such as create, scale and upgrade have set, and
-with --prune-fields remove them. Fields of controllers and other tools need --force-conflicts. Objects that are
-missing in the files stay.`,
+  apiVersion: cluster.x-k8s.io/v1beta2
+  kind: Cluster
+  metadata: {name: demo}
+  spec:
+    topology:
+      classRef: {name: slipway-containers-v2}
+      version: ` + operations.DefaultVersion + `
+      controlPlane: {replicas: 1}
+      workers:
+        machineDeployments:
+        - {name: workers, class: worker, replicas: 2}
+  ---
+  apiVersion: ` + configv1.GroupVersion.String() + `
+  kind: ClusterSettings
+  metadata: {name: demo}
+  spec:
+    clusterName: demo
+    addons: [storage, metrics]
+
+The built-in classes are slipway-hosts-v2 for your own servers, slipway-containers-v2 for Docker, and
+slipway-memory-v2 for simulated machines. slipway describe class NAME lists the variables of each.
+
+The command shows the same plan as slipway plan, asks for confirmation, builds missing node images and
+bundles, and then writes the objects. If one of them has changed since the plan was shown, it refuses. With
+--yes it makes a new plan and applies that instead, unless this would undo the other change. After an
+interruption, run the command again.
+
+It uses server-side apply. A file can change fields that commands such as create, scale and upgrade have set;
+--prune-fields also removes these fields if the file omits them. To change a field that a controller or
+another tool owns, add --force-conflicts. Removing an object from the files does not delete it.`,
 		Example: `  # change a cluster: save its objects, edit the file, and apply it
   slipway get manifest demo > demo.yaml
   slipway apply -f demo.yaml --wait

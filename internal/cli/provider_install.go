@@ -40,18 +40,19 @@ Variables such as ${AWS_B64ENCODED_CREDENTIALS} come from the environment, else 
 If the management cluster has no cert-manager, Slipway issues the certificates of the webhooks.
 The overrides under images in clusterctl.yaml apply.
 
-slipway up has no nodes. There, Slipway takes the programs out of the provider's images, with your Docker
-logins, and runs them as child processes, as your user and without isolation. It asks first, and records the
-digests, by which slipway up downloads them again after a restore. --program replaces the image of the
-provider's controllers with a file, without a question.
+The management cluster of slipway up has no nodes, so it cannot run the provider's Pods. Instead, Slipway
+downloads the provider's images with your Docker logins, extracts the binaries, and runs them as child
+processes: as your user, and without isolation. It asks first. It records the digests of the images, so that
+slipway up can download the same ones after a restore. --program runs a binary of your own instead, and does
+not ask.
 
 Run the command again to resume.`
 
-const providerUpgradeHelp = `Change an installed provider to another release, or apply its components again, such as with new
-credentials in the environment. Objects that only the previous release had are deleted, except CRDs.
-The values of --env and --arg stay unless you give new ones, and so do the programs beside slipway up if the
-version and the names of the images stay. It asks before it runs a program with a new digest.
-It downgrades only to a version, a file or a URL that you name.`
+const providerUpgradeHelp = `Change an installed provider to another release, or apply its components again, such as with new credentials
+in the environment. Objects that only the previous release had are deleted, except CRDs. The values of --env
+and --arg stay unless you give new ones. Under slipway up, the provider keeps its binaries if the version and
+the names of the images are unchanged, and the command asks before it runs a binary with a new digest. It
+downgrades only to a version, a file or a URL that you name.`
 
 func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 	flags := providerFlags{request: components.Request{Upgrade: upgrade}}
@@ -73,8 +74,8 @@ func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 	}
 	flags.target.addClusterFlags(command)
 	f := command.Flags()
-	f.StringVar(&flags.request.Program, "program", "", "program that replaces the provider's image beside slipway up")
-	f.BoolVarP(&flags.yes, "yes", "y", false, "do not ask before programs from the provider's images run beside slipway up")
+	f.StringVar(&flags.request.Program, "program", "", "binary that slipway up runs instead of the one in the provider's image")
+	f.BoolVarP(&flags.yes, "yes", "y", false, "do not ask before slipway up runs binaries from the provider's images")
 	f.StringArrayVar(&flags.request.Overrides.Environment, "env", nil, "further variable of the provider's process, as NAME=VALUE; repeatable")
 	f.StringArrayVar(&flags.request.Overrides.Arguments, "arg", nil, "further argument of the provider's process, such as --arg=--v=4; repeatable")
 	f.StringVar(&flags.name, "name", "", "name of the provider, if its components have none, such as infrastructure-aws")

@@ -25,10 +25,9 @@ import (
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
-const restoreHelp = `
-The command shows the steps and the losses, and asks before anything stops. The controllers do the work, also
-if it is interrupted; run it again to follow them, and to restore the volumes. Machines of other providers than
-Docker and hosts need manual steps, which it prints.`
+const restoreHelp = `The command shows the steps and the losses, and asks before anything stops. The controllers do the work, also
+if it is interrupted; run it again to follow them, and to restore the volumes. For providers other than Docker
+and hosts, it prints steps that you must run on the machines yourself.`
 
 type recoverFlags struct {
 	target             targetFlags
@@ -43,10 +42,9 @@ func (t *tool) recoverCommand() *cobra.Command {
 	return commandGroup("recover", "Bring back clusters that have lost most control planes", example, t.restoringCommand(&recoverFlags{}, &cobra.Command{
 		Use:   "cluster NAME",
 		Short: "Bring back a cluster that has lost etcd's quorum, or all its machines",
-		Long: `Start etcd again from the best surviving member, or else from the last snapshot, and replace the other
-control-plane machines. Recent writes may be lost. Workers and their Pods keep running. If no control plane has
-survived, lost workers are replaced too. The volumes of lost machines return from their newest backups.
-` + restoreHelp,
+		Long: `Start etcd again from the best surviving member, or else from the last etcd snapshot, and replace the other
+control-plane machines. Recent writes may be lost. Workers and their Pods keep running. If no control plane
+has survived, lost workers are replaced too. The volumes of lost machines return from their newest backups.` + restoreHelp,
 		Example: example + `
 
   # no control plane has survived
@@ -58,9 +56,9 @@ func (t *tool) snapshotRestoreCommand() *cobra.Command {
 	flags := &recoverFlags{}
 	command := t.restoringCommand(flags, &cobra.Command{
 		Use:   "restore CLUSTER --from NAME",
-		Short: "Return a cluster to the state of a snapshot",
-		Long: `Restore a snapshot on one control-plane machine, and replace the others. All later writes are lost. Workers stay.
-` + restoreHelp,
+		Short: "Return a cluster to the state of an etcd snapshot",
+		Long: `Restore an etcd snapshot on one control-plane machine, and replace the others. All later writes are lost.
+Workers stay.` + restoreHelp,
 		Example: "  slipway snapshot restore demo --from NAME --key slipway.key",
 		PreRunE: func(*cobra.Command, []string) error {
 			if flags.request.Snapshot == "" {
@@ -83,10 +81,10 @@ func (t *tool) restoringCommand(flags *recoverFlags, command *cobra.Command) *co
 	f.StringVar(&flags.key, "key", "", "file with the secret key of the snapshots, unless their policy has it")
 	f.StringSliceVar(&flags.request.Fenced, "fenced", nil, "Machines or Nodes that do not answer, and that you have switched off permanently")
 	f.BoolVar(&flags.request.Manual, "manual", false, "run the commands on the machines yourself")
-	f.BoolVar(&flags.again, "again", false, "replace a restore that cannot finish")
+	f.BoolVar(&flags.again, "again", false, "abandon a restore that cannot finish, and start a new one")
 	f.BoolVar(&flags.yes, "yes", false, "do not ask")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show the steps and the losses without starting")
-	addWaitFlag(command, &flags.wait, time.Hour, time.Hour, "wait until the machines are complete")
+	addWaitFlag(command, &flags.wait, time.Hour, time.Hour, "wait until the cluster has all its machines again")
 	return command
 }
 

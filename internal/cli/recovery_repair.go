@@ -21,9 +21,10 @@ func (t *tool) repairCommand() *cobra.Command {
 		Use: "machine NAME", Short: "Repair the services, manifests or etcd member of a machine, and keep the machine",
 		Long: `Inspect a container or a host, repair the broken part, and wait until the machine works. Its volumes stay.
 
-Stopped services are started, and a host gets deleted manifests of the control plane back. A damaged etcd member
-is rebuilt if the others are a healthy majority; its old data stays on the machine. Without such a finding, a
-machine that does not work gets a restart of containerd and the kubelet, which its containers survive.`,
+The command starts stopped services and, on a host, restores deleted static Pod manifests of the control
+plane. It rebuilds a damaged etcd member if the other members are a healthy majority; the old data stays on
+the machine. If it finds none of these faults and the machine still does not work, it restarts containerd and
+the kubelet. Running containers survive that.`,
 		Example: example + "\n" + example + " --rebuild-etcd",
 		Args:    oneName("Machine"), ValidArgsFunction: t.completeNames(&flags, clustertree.MachineKind),
 		RunE: func(command *cobra.Command, arguments []string) error {

@@ -30,7 +30,7 @@ func (t *tool) snapshotCreateCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "create CLUSTER",
 		Short: "Save a snapshot of a cluster's etcd now",
-		Long: `Ask the controllers for a snapshot, wait until it is stored and verified, and print its name. An
+		Long: `Ask the controllers for an etcd snapshot, wait until it is stored and verified, and print its name. An
 EtcdSnapshotPolicy must select the Cluster: it states the store, the keys and the retention.`,
 		Example: "  slipway snapshot create demo",
 		Args:    oneName("cluster"),
@@ -69,9 +69,9 @@ func (t *tool) createSnapshot(ctx context.Context, target targetFlags, name stri
 	return err
 }
 
-const snapshotStoreHelp = `The store is that of the Cluster's policy. With --store, the command needs neither the Cluster nor a management
-cluster; for a bucket, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and if necessary AWS_SESSION_TOKEN,
-AWS_REGION and AWS_CA_BUNDLE.`
+const snapshotStoreHelp = `The command reads the store (a folder or a bucket) that the Cluster's policy names. With --store, the command
+needs neither the Cluster nor a management cluster; for a bucket, set AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, and if necessary AWS_SESSION_TOKEN, AWS_REGION and AWS_CA_BUNDLE.`
 
 type snapshotStoreFlags struct {
 	target targetFlags
@@ -124,9 +124,10 @@ func (t *tool) snapshotVerifyCommand() *cobra.Command {
 	var flags snapshotVerifyFlags
 	command := &cobra.Command{
 		Use:   "verify CLUSTER",
-		Short: "Check that the snapshots of a cluster are intact",
-		Long: `Read snapshots completely, and compare them with their checksums. With --key, or with the keySecret of the policy,
-also decrypt them, which proves that the key fits. The command fails if a snapshot is damaged or there is none.
+		Short: "Check that the etcd snapshots of a cluster are intact",
+		Long: `Read etcd snapshots completely, and compare them with their checksums. With --key, or with the keySecret of
+the policy, also decrypt them, which proves that the key fits. The command fails if a snapshot is damaged or
+there is none.
 
 ` + snapshotStoreHelp,
 		Example: `  slipway snapshot verify demo --key snapshots.key

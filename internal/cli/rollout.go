@@ -34,13 +34,17 @@ func (t *tool) rolloutCommand() *cobra.Command {
 		t.rolloutStatusCommand(),
 		t.rolloutRebootCommand(),
 		t.rolloutVerbCommand("restart", "Replace all machines",
-			`Replace all existing machines, although nothing has changed, with the rollout strategy of the object. This
-sets spec.rollout.after to the current time. On Hosts, it first checks that there are enough.`, destructiveUse, rollout.Restart),
+			`Replace all machines of the object by its rollout strategy, even if nothing has changed. The command sets
+spec.rollout.after to the current time. On hosts, it first checks that there are enough free Hosts.`, destructiveUse, rollout.Restart),
 		t.rolloutVerbCommand("pause", "Pause a rollout",
-			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
-KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work. For a Cluster
-(spec.paused), all controllers do, and no machine is repaired. An update in place that has reached a node continues.
-A chart (the same annotation) gives no further cluster a change.`, harmlessUse, rollout.Pause),
+			`Pause a rollout. The effect depends on the kind:
+
+  MachineDeployment     keeps its number of machines, but replaces none (sets spec.paused)
+  KubeadmControlPlane   its controller stops all work (sets the annotation cluster.x-k8s.io/paused)
+  Cluster               all controllers stop, so no machine is repaired either (sets spec.paused)
+  chart                 no further cluster gets a change (sets the same annotation)
+
+An in-place update that has already reached a node continues.`, harmlessUse, rollout.Pause),
 		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", destructiveUse, rollout.Resume),
 	)
 }

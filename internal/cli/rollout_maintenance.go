@@ -30,8 +30,9 @@ func (t *tool) overrideCommand() *cobra.Command {
 		Use:   "override CLUSTER",
 		Short: "Allow planned work on a cluster now, for a limited time",
 		Long: `Allow the rollouts, updates, reboots and rotations of one cluster outside its maintenance windows, also during
-a freeze. All work that waits starts now; only automatic patch versions still begin in a window. When the override
-ends, begun machines are completed, and the others wait again.`,
+a freeze. All waiting work starts now, except automatic patch upgrades, which still begin only in a window.
+When the override ends, work on a machine that has already begun is completed, and the remaining machines wait
+for the next window.`,
 		Example: `  slipway maintenance override demo --for 2h
 
   # end it early

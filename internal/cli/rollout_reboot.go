@@ -27,8 +27,8 @@ func (t *tool) rolloutRebootCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "reboot CLUSTER", Short: "Patch and reboot the hosts of a cluster, one at a time",
 		Long: `Drain each Host of a cluster, run the patch command as root if there is one, reboot the host, and wait until
-its node works again. Control planes come first, and keep their quorum and endpoint. Each host begins only
-in the cluster's maintenance window.
+its node works again. Control planes come first, one at a time, so that etcd keeps its quorum and the API
+stays reachable. A host's reboot begins only during the cluster's maintenance window.
 
 The reboots stop at the first host whose patch command fails or that does not return. The patch command is
 stored in a Secret until the end, and its output stays on the host.`,

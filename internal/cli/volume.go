@@ -33,9 +33,10 @@ func (t *tool) volumeListCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "list [CLUSTER]",
 		Short: "List the local volumes of a cluster",
-		Long: `List the PersistentVolumes on the disks of a cluster's machines, as the controllers last saw them. A Guarded volume
-holds its Machine, a Discarded one may be lost with it, and an Unguarded one belongs to another provisioner.
-Without a name, the cluster is the only one in the namespace.`,
+		Long: `List the PersistentVolumes on the disks of a cluster's machines, as the controllers last saw them. A Guarded
+volume keeps its Machine from being deleted. A Discarded one may be deleted with its Machine; see slipway
+volume discard. An Unguarded one belongs to another provisioner, and does not protect its Machine. Without a
+name, the cluster is the only one in the namespace.`,
 		Example: "  slipway volume list demo",
 		Args:    optionalName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -101,8 +102,9 @@ func (t *tool) volumeDiscardCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "discard MACHINE",
 		Short: "Consent to the loss of the local volumes of a Machine",
-		Long: `Consent to the loss of the volumes that a Machine has now; later volumes hold it again. The command deletes nothing,
-but a rollout, scale-down, repair or deletion that waits for the consent continues at once.
+		Long: `Slipway does not delete a Machine that has local volumes. This command accepts the loss of the volumes that
+the Machine has now; a volume that is created later protects the Machine again. The command itself deletes
+nothing, but a rollout, scale-down, repair or deletion that is waiting for the Machine continues at once.
 
 When the machine is gone, the controllers delete its volumes with their claims and Pods. A StatefulSet then starts with
 an empty volume. Other claims have to be created again.`,

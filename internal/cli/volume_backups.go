@@ -23,8 +23,11 @@ func (t *tool) volumeBackupCommand() *cobra.Command {
 	spec := &storagev1.VolumeTaskSpec{Action: storagev1.Backup}
 	command := t.taskCommand(&cobra.Command{
 		Use: "backup CLAIM", Short: "Save an encrypted backup of a local volume now",
-		Long: `Save the changes of a claim, NAMESPACE/NAME, with restic, and verify them. First apply a policy with slipway apply -f.
-It also saves all volumes of the clusters in its namespace on a schedule. If they have a policy, add the fields there:
+		Long: `Make an incremental volume backup of a PersistentVolumeClaim, NAMESPACE/NAME, with restic, and verify it.
+
+The cluster needs a VolumePolicy, which you apply with slipway apply -f. This one also backs up all volumes of
+the clusters in its namespace every night. Only one policy applies to a cluster, so if there is one already,
+add the fields to it:
 
     apiVersion: ` + storagev1.GroupVersion.String() + `
     kind: VolumePolicy
@@ -41,15 +44,17 @@ The folder is on the machine of the controllers, and needs an empty file .slipwa
 store: {s3: {endpoint: URL, bucket: NAME, credentialsSecret: {name: SECRET}}}, where the Secret has the entries
 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 
-A copy of a running database is not consistent. Freeze pauses its containers for the last pass, and saves all their claims
-as after a crash. Stop ends its Pods instead. A rule can also run programs in the Pod, with consistency: Commands,
-commands: {before: [PROGRAM, ARGUMENT], after: [PROGRAM]}.
+A plain copy of a running database is not consistent. With consistency: Freeze, its containers are paused
+while the last changes are copied, so the backup of all their claims looks like the disk after a crash. Stop
+shuts the Pods down instead. A rule can also run commands in the Pod, with consistency: Commands, commands:
+{before: [PROGRAM, ARGUMENT], after: [PROGRAM]}.
 
-The controllers put the key into the Secret CLUSTER-volume-key. No backup opens without it, so run slipway backup next.`,
+The controllers put the encryption key into the Secret CLUSTER-volume-key. No volume backup can be restored
+without it, so run slipway backup next: the management backup contains that Secret.`,
 		Example: "  slipway volume backup default/data-db-0 --cluster demo\n  slipway volume backups demo",
 	}, spec)
-	command.Flags().BoolVar(&spec.Backup.Freeze, "freeze", false, "pause the containers for the last pass, also if the policy does not")
-	command.Flags().BoolVar(&spec.Backup.Stop, "stop", false, "stop the Pods for the last pass, also if the policy does not")
+	command.Flags().BoolVar(&spec.Backup.Freeze, "freeze", false, "pause the containers while the last changes are copied, even if the policy does not")
+	command.Flags().BoolVar(&spec.Backup.Stop, "stop", false, "stop the Pods while the last changes are copied, even if the policy does not")
 	command.Flags().BoolVar(&spec.Backup.VerifyAll, "verify-all", false, "read all data of the claim's earlier backups too, instead of a sample")
 	command.MarkFlagsMutuallyExclusive("freeze", "stop")
 	return command
@@ -58,9 +63,9 @@ The controllers put the key into the Secret CLUSTER-volume-key. No backup opens 
 func (t *tool) volumeDrillCommand() *cobra.Command {
 	return t.taskCommand(&cobra.Command{
 		Use: "drill [CLAIM]", Short: "Prove that the newest backups of volumes can be restored", Args: optionalName("claim"),
-		Long: `Restore the newest backup of a claim beside its volume, compare the two, and remove the copy. Each file that has not
-changed since the backup must be equal. The application keeps running, and its machine needs room for the copy.
-Without a claim, all volumes of the cluster with a backup take turns.`,
+		Long: `Restore the newest backup of a claim beside its volume, compare the two, and remove the copy. Each file that
+has not changed since the backup must be equal. The application keeps running, and its machine needs room for
+the copy. Without CLAIM, the command tests each volume of the cluster that has a backup, one at a time.`,
 		Example: "  slipway volume drill --cluster demo\n  slipway volume drill default/data-db-0 --cluster demo",
 	}, &storagev1.VolumeTaskSpec{Action: storagev1.Drill})
 }

@@ -32,13 +32,17 @@ func (t *tool) volumeRestoreCommand() *cobra.Command {
 	flags := &volumeRestoreFlags{spec: storagev1.VolumeTaskSpec{Action: storagev1.Restore}}
 	command := &cobra.Command{
 		Use: "restore [CLAIM]", Short: "Restore a claim, a namespace, or all missing volumes of a cluster",
-		Long: `Restore a backup into a claim, NAMESPACE/NAME. A claim or a namespace that does not exist is created, and the claims
-that were saved together with it return too if they have no volume. A claim that has a volume needs --overwrite: its Pods
-then stop when the backup is unpacked and verified, and its old data is removed when they have stayed ready. If its
-machine is dead, another one gets the volume.
+		Long: `Restore a volume backup into a PersistentVolumeClaim, NAMESPACE/NAME. The claim and its namespace are created
+if they do not exist. Other claims that were backed up together with it are restored too, if they have no
+volume.
 
-A name with * restores the newest backups of all claims that match and have no data. --missing does that only for the
-claims that the cluster has, whose folder, machine or volume is gone. Both show a plan, ask once, and can be repeated.`,
+If the claim already has a volume, you need --overwrite. Its Pods are then stopped once the backup is unpacked
+and verified, and the old data is removed after they have restarted and stayed ready. If the volume's machine
+is dead, the volume is restored on another one.
+
+A name with * restores the newest backups of all claims that match and have no data. --missing restores only
+claims that exist in the cluster but have lost their folder, machine or volume. Both show a plan, ask once,
+and can be repeated.`,
 		Example: `  slipway volume restore 'shop/*' --cluster demo
   slipway volume restore --missing --cluster demo
   slipway volume restore default/data-db-0 --cluster demo --from 5e0c7a31 --overwrite --together

@@ -157,8 +157,9 @@ func (t *tool) volumeMoveCommand() *cobra.Command {
 the copy, and start them on the other machine. The old copy is removed when they are ready. The claim keeps its name,
 and the other local claims of its Pods move with it.
 
-With this policy, for slipway apply -f, rollouts, scale-downs and rotations move volumes by themselves. Only one policy
-applies to a cluster, so if it has one for backups, add the field there:
+Rollouts, scale-downs and CA rotations move volumes automatically if you set spec.volumes.moveWithRollouts in
+the ClusterSettings, or apply the following VolumePolicy. Only one policy applies to a cluster, so if it has
+one for backups, add the field there:
 
     apiVersion: ` + storagev1.GroupVersion.String() + `
     kind: VolumePolicy
@@ -173,8 +174,9 @@ func (t *tool) volumeCancelCommand() *cobra.Command {
 	var revert bool
 	command := t.claimCommand(&cobra.Command{
 		Use: "cancel CLAIM", Short: "End the move, backup or restore of a volume",
-		Long: `End the tasks of a claim. Its Pods return to the old data, unless they may have used the new copy already. In that
-case the claim keeps the new copy, and the old one stays as a retained volume. A VolumePolicy starts its tasks again.`,
+		Long: `Cancel the volume move, backup or restore of a PersistentVolumeClaim. Its Pods return to the old data, unless
+they may already have used the new copy. In that case the claim keeps the new copy, and the old one stays as a
+retained volume. If a VolumePolicy started the task, it starts it again later.`,
 		Example: "  slipway volume cancel default/data-db-0 --cluster demo",
 	}, func(ctx context.Context, tasks volumeops.Tasks, claim string) error {
 		return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error {
