@@ -68,7 +68,7 @@ func (s supplies) Bundles(ctx context.Context, cluster client.ObjectKey, version
 			return errors.New("one of its Hosts has not reported its architecture; see: slipway get hosts")
 		}
 		if _, err := bundles.Find("", version, architecture); err != nil {
-			return fmt.Errorf("the controllers have no programs of %s for %s hosts; on their machine, run: "+
+			return fmt.Errorf("the controllers have no binaries of %s for %s hosts; on their machine, run: "+
 				"slipway image build --hosts --kubernetes-version %[1]s --architecture %[2]s", version, architecture)
 		}
 	}

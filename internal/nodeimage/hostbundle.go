@@ -158,7 +158,7 @@ func (b *bundleBuild) prepare(ctx context.Context) error {
 	if missing, err := b.target.Missing(b.kubernetesSet); err != nil {
 		return err
 	} else if len(missing) > 0 {
-		needs = append(needs, buildenv.SpaceNeed{Path: cache, Bytes: 2 * buildenv.Gibibyte, Purpose: "programs of Kubernetes"})
+		needs = append(needs, buildenv.SpaceNeed{Path: cache, Bytes: 2 * buildenv.Gibibyte, Purpose: "Kubernetes binaries"})
 	}
 	if err := buildenv.CheckSpace(needs, buildenv.MeasureFree); err != nil {
 		return fmt.Errorf("build %s: %w", b.folder.name(), err)

@@ -115,7 +115,7 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 	if missing, err := b.parts.Missing(b.kubernetesSet); err != nil {
 		return err
 	} else if len(missing) > 0 {
-		needs = append(needs, buildenv.SpaceNeed{Path: b.cache, Bytes: 2 * buildenv.Gibibyte, Purpose: "programs of Kubernetes"})
+		needs = append(needs, buildenv.SpaceNeed{Path: b.cache, Bytes: 2 * buildenv.Gibibyte, Purpose: "Kubernetes binaries"})
 	}
 	if b.engine.DataDir != "" {
 		needs = append(needs, buildenv.SpaceNeed{Path: b.engine.DataDir, Bytes: 3 * buildenv.Gibibyte / 2, Purpose: "image in the engine"})

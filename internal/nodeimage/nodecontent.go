@@ -77,7 +77,7 @@ func (c *nodeContent) kubeadmDate(ctx context.Context) (time.Time, error) {
 		return time.Time{}, fmt.Errorf("read the version of kubeadm: %w", err)
 	}
 	if version := reported.ClientVersion.GitVersion; version != c.release.Version {
-		return time.Time{}, fmt.Errorf("the programs in %s have the version %.40q instead of %s; replace them with: "+
+		return time.Time{}, fmt.Errorf("the binaries in %s have the version %.40q instead of %s; replace them with: "+
 			"slipway image binaries --kubernetes-version %[3]s --from release|source", filepath.Dir(c.kubeadm), version, c.release.Version)
 	}
 	return reported.ClientVersion.BuildDate, nil

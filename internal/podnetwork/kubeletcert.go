@@ -65,7 +65,7 @@ func runKubeletCertificate(ctx context.Context, args []string, getenv func(strin
 	log := slog.New(slog.NewTextHandler(out, nil))
 	k.api = &failover{servers: servers, log: log}
 	for last, retry := "", certificateRetryMin; ctx.Err() == nil; {
-		state, pause := "the kubelet serves a certificate of the cluster's authority", certificateInterval
+		state, pause := "the kubelet serves a certificate of the cluster's CA", certificateInterval
 		err := k.reconcile(ctx)
 		if err != nil {
 			state = err.Error()

@@ -62,7 +62,7 @@ func Bucket(spec etcdv1.S3Store, entries map[string][]byte) (*Store, error) {
 	if authority := entry(AuthorityEntry); authority != "" {
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(authority)) {
-			return nil, fmt.Errorf("%s contains no certificate; write the server's authority into it as PEM", AuthorityEntry)
+			return nil, fmt.Errorf("%s contains no certificate; write the server's CA certificate into it as PEM", AuthorityEntry)
 		}
 	}
 	client, err := minio.NewCore(server.Host, &minio.Options{
@@ -177,7 +177,7 @@ func explainS3Error(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &certificate):
-		return fmt.Errorf("its certificate is not valid for this name or not trusted; check the endpoint, or add the authority as %s", AuthorityEntry)
+		return fmt.Errorf("its certificate is not valid for this name or not trusted; check the endpoint, or add its CA certificate as %s", AuthorityEntry)
 	case errors.As(err, &network):
 		return marked{fmt.Errorf("it is unreachable (%w); check the endpoint and the network", network.Err), ErrPassing}
 	case !errors.As(err, &answer):

@@ -88,7 +88,7 @@ func checkCertificate(cert *x509.Certificate, purpose Purpose, now time.Time) er
 	if purpose.isAuthority() {
 		// IsCA is also false without basic constraints (version 1 certificates); kubeadm refuses both.
 		if !cert.IsCA {
-			return fmt.Errorf("certificate %q is not an authority (basic constraints CA:TRUE is missing); supply a CA certificate", cert.Subject)
+			return fmt.Errorf("certificate %q is not a CA (basic constraints CA:TRUE is missing); supply a CA certificate", cert.Subject)
 		}
 		if cert.KeyUsage != 0 && cert.KeyUsage&x509.KeyUsageCertSign == 0 {
 			return fmt.Errorf("certificate %q may not sign certificates (key usage keyCertSign is missing); supply a CA certificate that may", cert.Subject)
@@ -228,14 +228,14 @@ func parseKey(text []byte) (crypto.Signer, error) {
 func parseAuthority(ca Pair) (*x509.Certificate, crypto.Signer, error) {
 	certs, err := parseCertificates(ca.Cert)
 	if err != nil {
-		return nil, nil, fmt.Errorf("authority's %s: %w", CertKey, err)
+		return nil, nil, fmt.Errorf("CA's %s: %w", CertKey, err)
 	}
 	if !ca.HasKey() {
 		return nil, nil, errors.New("the CA's private key is kept outside the management cluster, so nothing can be signed with it here")
 	}
 	key, err := parseKey(ca.Key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("authority's %s: %w", KeyKey, err)
+		return nil, nil, fmt.Errorf("CA's %s: %w", KeyKey, err)
 	}
 	if !samePublicKey(key.Public(), certs[0].PublicKey) {
 		return nil, nil, fmt.Errorf("the CA's %s does not belong to its %s", KeyKey, CertKey)

@@ -127,7 +127,7 @@ func TestPairFromSecretErrors(t *testing.T) {
 		"broken certificate":           {ClusterCA, Pair{Cert: []byte("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")}, testTime, "certificate 1 does not parse"},
 		"expired":                      {ClusterCA, short, testTime.Add(2 * time.Hour), "expired at 2026-11-23T13:00:00Z; replace it"},
 		"not yet valid":                {ClusterCA, short, testTime.Add(-time.Hour), "not valid before 2026-11-23T11:55:00Z"},
-		"not a CA":                     {ClusterCA, leaf, testTime, "is not an authority"},
+		"not a CA":                     {ClusterCA, leaf, testTime, "is not a CA"},
 		"service account without key":  {ServiceAccount, Pair{Cert: sa.Cert}, testTime, "key tls.key: it is missing"},
 		"service account, certificate": {ServiceAccount, ca, testTime, ""},
 		"service account mismatch":     {ServiceAccount, Pair{Cert: sa.Cert, Key: ca.Key}, testTime, "does not belong"},

@@ -64,7 +64,7 @@ func checkSuccessor(pair Pair, purpose Purpose, now time.Time) error {
 		return nil
 	}
 	if _, err := checkPair(pair.Advance(), purpose, now); err != nil || !bytes.Contains(pair.Cert, pair.NextCert) {
-		return errors.New("it is invalid or does not match the other keys; undo the changes to this Secret since the rotation of the authorities began")
+		return errors.New("it is invalid or does not match the other keys; undo the changes to this Secret since the CA rotation began")
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func Busy(host *hostsv1.Host) string {
 	case host.Status.State == hostsv1.HostAvailable:
 		return ""
 	case host.Status.State == hostsv1.HostForeign:
-		return "claimed by another management cluster or an unknown machine"
+		return "assigned to another management cluster or an unknown machine"
 	}
 	var failed []string
 	for _, finding := range host.Status.Findings {

@@ -85,7 +85,7 @@ func TestExplain(t *testing.T) {
 	}}
 	slices.Reverse(all)
 	need := Need{FailureDomain: "r1"}
-	const want = "no Host fits (being cleaned: h05; being removed: h07; claimed by another management cluster or an unknown machine: h09; " +
+	const want = "no Host fits (assigned to another management cluster or an unknown machine: h09; being cleaned: h05; being removed: h07; " +
 		"failing the check Disk, Clock (see slipway host check): h12; in use: h00, h01, h02, 2 more; not checked yet: h10; not in failure domain r1: h11; " +
 		"paused: h08; quarantined (see slipway host release): h06); add one with slipway host add"
 	if got := need.Explain(all); got != want {

@@ -46,7 +46,7 @@ type Stage struct {
 func (o Stage) Target() plan.Ref { return o.Machine }
 
 func (o Stage) String() string {
-	return fmt.Sprintf("send the programs of %s to %s", o.Version, o.Machine)
+	return fmt.Sprintf("send the binaries of %s to %s", o.Version, o.Machine)
 }
 
 // Unstage removes the files of Stage, unless an attempt has taken them over.
@@ -55,7 +55,7 @@ type Unstage struct{ Machine plan.Ref }
 // Target implements plan.Operation.
 func (o Unstage) Target() plan.Ref { return o.Machine }
 
-func (o Unstage) String() string { return fmt.Sprintf("remove unused programs from %s", o.Machine) }
+func (o Unstage) String() string { return fmt.Sprintf("remove unused binaries from %s", o.Machine) }
 
 // Start starts the unit that carries out a prepared update, when the endpoint sends no new clients to the machine. The unit needs no
 // management cluster, continues after a reboot, checks its result, and rolls back after a failure.

@@ -42,7 +42,7 @@ func Run(n *node.Node, server APIServer, command, id string, input io.Reader, ou
 	case "reboot-unit":
 		c.reboot(id, server)
 	default:
-		n.Failf("%q is no command for the care of a host", command)
+		n.Failf("%q is no command for the maintenance of a host", command)
 	}
 }
 

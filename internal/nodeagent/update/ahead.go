@@ -23,7 +23,7 @@ func (u *update) beginAhead(mebibytes int64) {
 	var disk unix.Statfs_t
 	u.Fail(unix.Statfs(u.Tree.At(folder), &disk))
 	if free := u.freeMiB(folder); !canSpare(mebibytes, free, int64(disk.Blocks)*disk.Bsize>>20) {
-		u.Failf("the disk has only %d MiB free, so the machine gets its programs at its turn", free)
+		u.Failf("the disk has only %d MiB free, so the machine gets its binaries when its update begins", free)
 	}
 	u.Store(idFile, protocol.Ahead)
 }

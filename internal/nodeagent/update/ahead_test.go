@@ -43,7 +43,7 @@ func TestProgramsThatCameAhead(t *testing.T) {
 
 func TestAheadLeavesUpdatesAlone(t *testing.T) {
 	n := newTestNode(t)
-	expectError(t, n.try("", "begin", protocol.Ahead, "999999999999"), "at its turn")
+	expectError(t, n.try("", "begin", protocol.Ahead, "999999999999"), "when its update begins")
 	n.do("begin", protocol.Ahead, "0")
 	if n.do("cleanup", protocol.Ahead); n.tree.Exists(attempt) {
 		t.Error("the files are still there")

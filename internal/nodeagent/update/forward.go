@@ -25,7 +25,7 @@ func (u *update) installPrograms() {
 	if note := u.Get(untried); note != "" {
 		log.Print("not tried beforehand: ", note)
 	}
-	u.report("installing programs and images")
+	u.report("installing binaries and images")
 	u.refuseCopies() // the drain may have taken long
 	u.checkSpace()
 	u.restore(u.leftovers()...)

@@ -95,7 +95,7 @@ func (u *update) skip(err error) {
 // conclusive handles a failure of the trial itself. Before a point of no return it fails the preparation, which the controllers repeat.
 func (u *update) conclusive(err error) bool {
 	if err != nil && u.Minor && !u.Has(crossed) {
-		u.Failf("the new programs could not be tried: %w; remove the cause, or add %s to files", err, noTrial)
+		u.Failf("the new binaries could not be tried: %w; remove the cause, or add %s to files", err, noTrial)
 	}
 	u.skip(err)
 	return err == nil && u.OK()

@@ -37,7 +37,7 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 		return nil
 	}
 	if a.packaged.problem != nil {
-		a.Options.Noticef("The programs in %s are not used: %v. To repair the package of slipway, %s.", a.packaged.dir, a.packaged.problem, a.packaged.remedy)
+		a.Options.Noticef("The binaries in %s are not used: %v. To repair the package of slipway, %s.", a.packaged.dir, a.packaged.problem, a.packaged.remedy)
 	}
 	if err := a.probe(ctx, all); err != nil {
 		return err

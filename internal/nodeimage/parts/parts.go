@@ -56,7 +56,7 @@ type Part struct {
 func (p Part) String() string {
 	name := map[string]string{
 		"kubernetes": "Kubernetes", "coredns": "CoreDNS", "cni-plugins": "CNI plugins", "network": "the Pod network's agent",
-		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of nodes", "addons": "the programs of add-ons",
+		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of nodes", "addons": "the binaries of add-ons",
 	}[p.Name]
 	if name == "" {
 		name = p.Name

@@ -97,7 +97,7 @@ func etcdTLS(home datadir.Dir) (*tls.Config, error) {
 	}
 	authority, err := os.ReadFile(home.CertificatePath(pki.EtcdAuthorityFile))
 	if err != nil {
-		return nil, fmt.Errorf("load etcd authority: %w", err)
+		return nil, fmt.Errorf("load etcd CA: %w", err)
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(authority)

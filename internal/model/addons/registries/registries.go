@@ -236,7 +236,7 @@ func (t *TLS) complete(read func(string) ([]byte, error)) error {
 		*field.file, *field.content = "", strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff"))+"\n"
 	}
 	if t.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(t.CA)) {
-		return errors.New("the authority has no certificate in the format PEM")
+		return errors.New("the CA has no certificate in PEM format")
 	}
 	if _, err := tls.X509KeyPair([]byte(t.Cert), []byte(t.Key)); err != nil && t.Cert+t.Key != "" {
 		return errors.New("the client's certificate and key must be a pair in the format PEM")

@@ -24,9 +24,9 @@ func RotatablePair(cluster *clusterv1.Cluster, purpose credentials.Purpose, secr
 	case err != nil:
 		problem = err.Error()
 	case !pair.HasKey():
-		problem = title + " has no " + credentials.KeyKey + ", so the authority is external; renew it where its key is kept"
+		problem = title + " has no " + credentials.KeyKey + ", so the CA is external; renew it where its key is kept"
 	case purpose != credentials.ServiceAccount && pair.IsIntermediate():
-		problem = "an external authority has issued the certificate in " + title + ", and a new one would be self-signed; renew it with that authority"
+		problem = "an external CA has issued the certificate in " + title + ", and a new one would be self-signed; renew it with that CA"
 	case secret.Type != credentials.SecretType || ptr.Deref(secret.Immutable, false):
 		problem = fmt.Sprintf("the controllers may not change %s; create it again with the same data, with the type %s and not immutable", title, credentials.SecretType)
 	}

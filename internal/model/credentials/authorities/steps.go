@@ -29,11 +29,11 @@ type Step struct {
 // Steps returns the steps of a rotation in order. docs/adr/0032-rotation-of-authorities.md explains why each is needed.
 func Steps() []Step {
 	return []Step{
-		{"Control plane trusts both authorities", true, credentials.OldSigns, true},
-		{"Workers trust both authorities", false, credentials.OldSigns, true},
-		{"Control plane uses the new authorities", true, credentials.NewSigns, true},
-		{"Workers drop the old authorities", false, credentials.NewSigns, false},
-		{"Control plane drops the old authorities", true, credentials.Single, false},
+		{"Control plane trusts both CAs", true, credentials.OldSigns, true},
+		{"Workers trust both CAs", false, credentials.OldSigns, true},
+		{"Control plane uses the new CAs", true, credentials.NewSigns, true},
+		{"Workers drop the old CAs", false, credentials.NewSigns, false},
+		{"Control plane drops the old CAs", true, credentials.Single, false},
 	}
 }
 

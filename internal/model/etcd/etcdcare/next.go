@@ -151,7 +151,7 @@ func (s State) defragment(scope Scope, needs func(etcd.Member) bool, pause time.
 	}
 	member := slices.MinFunc(due, func(a, b etcd.Member) int { return s.Record.attempt(a).Started.Compare(s.Record.attempt(b).Started) })
 	if last := s.Record.attempt(member); s.within(last.Started, pause) {
-		reason := fmt.Sprintf("member %s was defragmented recently, and waits for its next turn", member)
+		reason := fmt.Sprintf("member %s was defragmented recently, so its next defragmentation has to wait", member)
 		if !last.Done {
 			reason = fmt.Sprintf("the defragmentation of member %s did not finish and will be repeated; its disk needs room for a copy of the data", member)
 		}

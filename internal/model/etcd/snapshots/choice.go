@@ -30,7 +30,7 @@ func Choose(list []Info, name string, cluster metav1.Object, identity Identity) 
 	}
 	info := list[at]
 	if purpose := info.Identity.otherAuthority(identity); purpose != "" && !isOwn(info) {
-		return Info{}, fmt.Errorf("snapshot %s is of another Cluster named %s (UID %.36s), and needs that Cluster's authorities, which Secret %s lacks; "+
+		return Info{}, fmt.Errorf("snapshot %s is of another Cluster named %s (UID %.36s), and needs that Cluster's CAs, which Secret %s lacks; "+
 			"bring that Cluster back from a backup of the management cluster first: see \"A deleted cluster\" in docs/guides/recovery.md",
 			info.Name, cluster.GetName(), info.ClusterUID, credentials.SecretName(cluster.GetName(), purpose))
 	}

@@ -17,7 +17,7 @@ func TestChooseAmongClustersOfOneName(t *testing.T) {
 	}
 	list := []Info{{Name: "empty", ClusterUID: "successor", Identity: with("BBBB")}, {Name: "data", ClusterUID: "deleted", Identity: with("AAAA")}}
 	for _, test := range []struct{ uid, key, name, want string }{
-		{"successor", "BBBB", "data", "another Cluster named demo (UID deleted), and needs that Cluster's authorities, which Secret demo-ca lacks"},
+		{"successor", "BBBB", "data", "another Cluster named demo (UID deleted), and needs that Cluster's CAs, which Secret demo-ca lacks"},
 		{"successor", "BBBB", "", "empty <nil>"},
 		{"deleted", "AAAA", "", "data <nil>"},
 		{"moved-by-clusterctl", "AAAA", "", "data <nil>"},

@@ -73,7 +73,7 @@ func (i Identity) mismatch(present Identity) string {
 	if purpose := i.otherAuthority(present); purpose != "" && len(present.Authorities[purpose]) == 0 {
 		return fmt.Sprintf("needs the cluster's Secret that ends in -%s, which is missing or empty; restore it from a backup of the management cluster", purpose)
 	} else if purpose != "" {
-		return fmt.Sprintf("was saved with other authorities than the cluster has now in its Secret that ends in -%s, so its tokens and trust bundles "+
+		return fmt.Sprintf("was saved with other CAs than the cluster has now in its Secret that ends in -%s, so its tokens and trust bundles "+
 			"would not work; choose a snapshot from after the last rotation or change of that Secret", purpose)
 	}
 	if slices.Contains(present.SecretKeys, unknownKeys) {

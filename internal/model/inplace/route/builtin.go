@@ -117,7 +117,7 @@ func (c Change) certificateObstacle(from, to bootstrapv1.KubeadmConfigSpec) stri
 		return "files supplies one of them"
 	case !machines.IsControlPlane(c.Machine) || !bootstrap.NamesDiffer(from, to):
 	case c.OwnAuthority:
-		return "certSANs changes, and your own authority signs the certificate"
+		return "certSANs changes, and your own CA signs the certificate"
 	case supplied:
 		return "certSANs changes, and files supplies one of kubeadm's certificates"
 	case slices.ContainsFunc(to.ClusterConfiguration.APIServer.ExtraArgs, func(flag bootstrapv1.Arg) bool { return flag.Name == "tls-cert-file" }):

@@ -172,7 +172,7 @@ func TestOnlyTheSecretHasValues(t *testing.T) {
 func TestNamesNeedTheKeyOfTheAuthority(t *testing.T) {
 	change := changeOf(t, "DockerMachine", [2]string{}, [2]string{"clusterConfiguration: {apiServer: {certSANs: [a]}}"})
 	change.OwnAuthority = true
-	if got := change.Route(nil).Obstacle; !strings.Contains(got, "your own authority") {
+	if got := change.Route(nil).Obstacle; !strings.Contains(got, "your own CA") {
 		t.Errorf("the obstacle is %q", got)
 	}
 }

@@ -40,7 +40,7 @@ const (
 
 var names = [count]string{
 	"a rollout", "an update in place", "the correction of a failed update", "the repair of a Machine", "a snapshot", "the snapshot before an upgrade",
-	"a restore", "a defragmentation", "the cleanup of a full etcd", "a rotation of the authorities", "a move", "a pivot",
+	"a restore", "a defragmentation", "the cleanup of a full etcd", "a CA rotation", "a move", "a pivot",
 	"the reboot of a host", "the maintenance of a host", "the rebuild of an etcd member", "a task of a volume",
 }
 

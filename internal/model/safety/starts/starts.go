@@ -9,7 +9,7 @@ import "github.com/slipway-project/slipway/internal/model/plan"
 const WaitingReason = "WaitingForTurn"
 
 // Message has no position in the queue, because each change of it would be a write for each cluster.
-const Message = "the cluster waits for its turn among the new clusters, and starts by itself"
+const Message = "the cluster waits in the queue of new clusters, and starts by itself"
 
 // Hold is the decision of a part that waits.
 func Hold() plan.Decision { return plan.Wait(WaitingReason, Message) }

@@ -35,7 +35,7 @@ func Request(ctx context.Context, c client.Client, key client.ObjectKey, now tim
 			err = check(ctx, c, object, cluster, now)
 		}
 		if err != nil {
-			return nil, "", fmt.Errorf("cannot rotate the authorities of Cluster %s: %w", key, err)
+			return nil, "", fmt.Errorf("cannot rotate the CAs of Cluster %s: %w", key, err)
 		}
 		started = !authorities.Pending(cluster)
 		if !started {

@@ -45,7 +45,7 @@ func (v Inventory) Release(ctx context.Context, names []string, force bool) ([]h
 	for i := range selected {
 		host := &selected[i]
 		if claims[i] == nil {
-			v.Report("Host %s has no claim to release.", host.Name)
+			v.Report("Host %s is not assigned to a Machine, so there is nothing to release.", host.Name)
 			continue
 		}
 		if err := v.whileUnchanged(ctx, host, func() error {

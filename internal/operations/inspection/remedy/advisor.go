@@ -140,7 +140,7 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	case cause.Condition.Type == configv1.SettingsAppliedCondition:
 		return a.forSettings(cause)
 	case cause.Condition.Type == configv1.ProgramsAvailableCondition:
-		return []Suggestion{advice("the machines continue when the programs exist; for a network without their sources, see docs/guides/air-gap.md")}
+		return []Suggestion{advice("the machines continue when the binaries exist; for a network without their sources, see docs/guides/air-gap.md")}
 	case cause.Condition.Reason == diagnosis.ServiceRefusedReason && a.Tree.Cluster != nil:
 		return a.adviseInWorkload("make the change that the message names; to see the Services with their ports:",
 			"get services --all-namespaces --field-selector spec.type=LoadBalancer")

@@ -57,7 +57,7 @@ func (m *mover) cameFromSource(ctx context.Context, cluster *object) (bool, erro
 	}
 	fence := named(configMapKind, metav1.NamespaceSystem, fenceName)
 	if err := m.Source.Get(ctx, client.ObjectKeyFromObject(fence), fence); client.IgnoreNotFound(err) != nil {
-		return false, fmt.Errorf("source: read the fence: %w", err)
+		return false, fmt.Errorf("source: read the state of the admission policy for moves: %w", err)
 	}
 	fenced := text(fence.Object, "data", fenceKey(client.ObjectKeyFromObject(cluster)))
 	last, err := records.Decode[departure](fenced)
@@ -68,7 +68,7 @@ func (m *mover) cameFromSource(ctx context.Context, cluster *object) (bool, erro
 func (m *mover) refuseOutdated(ctx context.Context, jobs []*job) error {
 	fence := named(configMapKind, metav1.NamespaceSystem, fenceName)
 	if err := m.Target.Get(ctx, client.ObjectKeyFromObject(fence), fence); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("target: read the fence: %w", err)
+		return fmt.Errorf("target: read the state of the admission policy for moves: %w", err)
 	}
 	for _, j := range where(jobs, func(j *job) bool { return is(j.root, clusterKind) && !wasPaused(j.root) }) {
 		if m.Force {

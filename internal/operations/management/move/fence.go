@@ -47,14 +47,14 @@ func (f policyFence) Raise(ctx context.Context, clusters []types.NamespacedName)
 	for _, typed := range fencePolicy() {
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
 		if err != nil {
-			return fmt.Errorf("encode the fence: %w", err)
+			return fmt.Errorf("encode the admission policy for moves: %w", err)
 		}
 		delete(fields, "status")
 		objects = append(objects, &object{Object: fields})
 	}
 	for _, o := range objects {
 		if err := f.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(o), asMover, client.ForceOwnership); err != nil {
-			return fmt.Errorf("install the fence, %s: %w", refTo(o), err)
+			return fmt.Errorf("install the admission policy for moves, %s: %w", refTo(o), err)
 		}
 	}
 	if len(clusters) == 0 {
@@ -83,7 +83,7 @@ func (f policyFence) set(ctx context.Context, clusters []types.NamespacedName, v
 
 func (f policyFence) patch(ctx context.Context, data map[string]any) error {
 	if err := f.client.Patch(ctx, named(configMapKind, metav1.NamespaceSystem, fenceName), mergePatch{"data": data}, asMover); err != nil {
-		return fmt.Errorf("change the fence: %w", err)
+		return fmt.Errorf("change the admission policy for moves: %w", err)
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (f policyFence) await(ctx context.Context, name types.NamespacedName) error
 			return nil
 		}
 		if err != nil && !isRefusal(err) {
-			return fmt.Errorf("try the fence: %w", err)
+			return fmt.Errorf("test the admission policy for moves: %w", err)
 		}
 		if err := f.sleep(ctx, fenceInterval); err != nil {
 			return err
