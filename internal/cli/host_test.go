@@ -60,8 +60,8 @@ func testHosts(c commandLine) {
 	c.expect(ofClass+"10.244.0.1", 1, "address of Host h1")
 	c.expect(ofClass+"10.244.0.101 --worker-machine-count 1 --dry-run", 0, "172.28.0.0/16", "slipway image build --hosts", "!slipway/node", "!would get")
 	for _, command := range []string{"create cluster b -n metal --class hosts", "create cluster b -n metal --provider hosts"} {
-		c.expect(command+" --worker-machine-count 1", 1, "Upgrades need --in-place", "builds no images")
-		c.expect(command+" --dry-run", 0, "Upgrades need --in-place")
+		c.expect(command+" --worker-machine-count 1", 1, "Upgrades must be in place", "builds no images")
+		c.expect(command+" --dry-run", 0, "Upgrades must be in place")
 		c.expect(command+" --worker-machine-count 2", 1, "reserved for the control plane")
 	}
 	c.expect("create cluster b -n metal --class hosts --control-plane-machine-count 3", 1, "3 control planes need an endpoint")

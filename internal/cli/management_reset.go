@@ -112,7 +112,7 @@ func (t *tool) printReset(plan *reset.Plan, orphan bool) {
 	row("Networks", plan.Engine.Networks...)
 	row("Files", plan.Files...)
 	for _, secret := range plan.SnapshotKeys {
-		row("Snapshot key", "Secret "+secret+"; keep a copy to open the snapshots")
+		row("Key", "Secret "+secret+"; no snapshot or volume backup opens without it, so first run: slipway backup FILE")
 	}
 	fmt.Fprintln(t.out, "It keeps:")
 	row("Moved clusters", plan.Engine.Moved...)

@@ -38,7 +38,7 @@ type StepperOptions struct {
 	Operators map[string]Operator
 	// Governor limits the actions of all controllers; nil for no limit.
 	Governor Governor
-	// Starts makes new clusters take turns; may be nil. Wake must then schedule a reconcile.
+	// Starts queues new clusters; may be nil. Wake must then schedule a reconcile.
 	Starts *StartQueue
 	Wake   func(controller string, key Key)
 	Now    func() time.Time

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 )
 
-// Ahead describes the programs that a Machine gets before its turn. Without a Version, its staged programs are removed.
+// Ahead describes the binaries that a Machine gets ahead of its update. Without a Version, its staged binaries are removed.
 type Ahead struct {
 	Version, Image string
 	// Staged is true if the node has all programs that its annotation names.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package volumepolicy applies a VolumePolicy to a Cluster. It creates the VolumeTasks for backups and for deleted Machines, in turns, and writes
+// Package volumepolicy applies a VolumePolicy to a Cluster. It creates the VolumeTasks for backups and for deleted Machines, one at a time, and writes
 // the notes of the Machines. Without a policy too, it reports missing folders and stopped Pods, and deletes the tasks of commands.
 package volumepolicy
 

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// StagingAnnotation on a Machine names the version whose programs its node gets before its turn in an update in place.
+// StagingAnnotation on a Machine names the version whose binaries its node gets ahead of an update in place.
 const StagingAnnotation = "slipway.dev/staged-programs"
 
 // Staging is the value of StagingAnnotation. No update depends on it: the files on the node decide.

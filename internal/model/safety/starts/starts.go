@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package starts has the words with which the parts of a new cluster report that it waits for its turn. The queue is in the engine; see ADR 105.
+// Package starts has the words with which the parts of a new cluster report that it is queued. The queue is in the engine; see ADR 105.
 package starts
 
 import "github.com/slipway-project/slipway/internal/model/plan"

@@ -140,7 +140,7 @@ func EndpointNote(infrastructure hostsv1.HostClusterSpec) string {
 	if infrastructure.EndpointType != hostsv1.EndpointHost {
 		return ""
 	}
-	return hosts.FixedControlPlane + ".\nUpgrades need --in-place, a recovery needs a host at the same address, and the CAs cannot be rotated.\n" +
+	return hosts.FixedControlPlane + ".\nUpgrades must be in place, a recovery needs a host at the same address, and the CAs cannot be rotated.\n" +
 		"Only a new cluster can get another endpoint; see docs/guides/hosts.md."
 }
 

@@ -136,7 +136,7 @@ func (r Rollout) advise(stuck *rolling, refusal error) error {
 	if r.Restart != nil || r.inPlace(stuck.object, false) {
 		return refusal
 	}
-	return fmt.Errorf("%w\nAn upgrade with --in-place keeps the machines, and needs no spare Host", refusal)
+	return fmt.Errorf("%w\nAn upgrade in place (updateStrategy in ClusterSettings, or --in-place) keeps the machines, and needs no spare Host", refusal)
 }
 
 func newRolling(group Group, owner *unstructured.Unstructured, tree clustertree.Tree, members []clusterv1.Machine,
