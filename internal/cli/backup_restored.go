@@ -95,6 +95,6 @@ func returningUsers(ctx context.Context, contents standalone.Contents, home stri
 	if len(users) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("the kubeconfigs of %s work again, even if you revoked them after the backup; to end one, run slipway access revoke NAME%s after the start",
-		strings.Join(users, ", "), homeFlag(home))}
+	return []string{fmt.Sprintf("the kubeconfigs of %s work again, even if you revoked them after the backup; "+
+		"to end one, run slipway access revoke NAME%s after the start", strings.Join(users, ", "), homeFlag(home))}
 }

@@ -193,13 +193,16 @@ func TestAddImagesToForecast(t *testing.T) {
 	m := &managementCluster{id: "m1", config: &rest.Config{Host: "https://127.0.0.1:6443"}}
 	predicted := forecast.Forecast{Hosts: hosts}
 	for _, name := range []string{"demo", "other"} {
-		predicted.Summaries = append(predicted.Summaries, forecast.Summary{Settled: true, Text: "Available", Cluster: types.NamespacedName{Namespace: "default", Name: name}})
+		predicted.Summaries = append(predicted.Summaries, forecast.Summary{Settled: true, Text: "Available",
+			Cluster: types.NamespacedName{Namespace: "default", Name: name}})
 	}
 	addImagesToForecast(t.Context(), m, targetFlags{}, &predicted)
-	if reached := predicted.Summaries; reached[0].Settled || reached[0].Text != "blocked until image slipway/node:"+older+" exists; then Available" || !reached[1].Settled || reached[1].Text != "Available" {
+	if reached := predicted.Summaries; reached[0].Settled || reached[0].Text != "blocked until image slipway/node:"+older+" exists; then Available" ||
+		!reached[1].Settled || reached[1].Text != "Available" {
 		t.Errorf("results: %+v", reached)
 	}
-	if len(predicted.Pending) != 1 || predicted.Pending[0].Object != "Machine default/lacking" || !strings.Contains(predicted.Pending[0].Message, "slipway image build --kubernetes-version "+older) {
+	if len(predicted.Pending) != 1 || predicted.Pending[0].Object != "Machine default/lacking" ||
+		!strings.Contains(predicted.Pending[0].Message, "slipway image build --kubernetes-version "+older) {
 		t.Errorf("blocked: %+v", predicted.Pending)
 	}
 	if len(predicted.Notes) != 1 || !strings.Contains(predicted.Notes[0], "kindest/node:v1.37.1 is not on this machine") {

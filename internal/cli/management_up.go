@@ -318,11 +318,11 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 	if err := t.compareRestored(ctx, flags.home, m); err != nil {
 		return err
 	}
-	api, err := connectTo(ctx, m.AdminConfig(), originUp)
+	api, err := client.New(m.AdminConfig(), client.Options{})
 	if err != nil {
-		return ignoreCanceledStart(ctx, err)
+		return err
 	}
-	defer t.runBackupSchedule(ctx, flags.home, api.client, log.WithName("backup"))()
+	defer t.runBackupSchedule(ctx, flags.home, api, log.WithName("backup"))()
 	stopPrograms, err := runPrograms(ctx, flags.home, m, log.WithName("providers"))
 	if err != nil {
 		return err

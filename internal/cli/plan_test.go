@@ -313,7 +313,8 @@ func TestPlanUsage(t *testing.T) {
 func TestControllerPlansText(t *testing.T) {
 	all := []forecast.ControllerPlan{
 		{Controller: "machine", Object: "Machine default/m", Outcome: "Waiting", Reason: "WaitingForNode", Message: "no Node\nyet", Text: "outcome: x\n"},
-		{Controller: "machineset", Object: "MachineSet default/s", Outcome: "Acting", Reason: "ScalingUp", Actions: []forecast.PlannedAction{{Action: "create Machine default/m", Reason: "too few replicas"}}},
+		{Controller: "machineset", Object: "MachineSet default/s", Outcome: "Acting", Reason: "ScalingUp",
+			Actions: []forecast.PlannedAction{{Action: "create Machine default/m", Reason: "too few replicas"}}},
 	}
 	settled := forecast.ControllerPlan{Controller: "cluster", Object: "Cluster default/c", Outcome: "Converged", Reason: "Applied", Text: "outcome: settled\n"}
 	if text := controllerPlansText([]forecast.ControllerPlan{settled}, false); !strings.HasPrefix(text, "Nothing to do.") {

@@ -25,7 +25,9 @@ import (
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
-const restoreHelp = `The command shows the steps and the losses, and asks before anything stops. The controllers do the work, also
+const restoreHelp = `
+
+The command shows the steps and the losses, and asks before anything stops. The controllers do the work, also
 if it is interrupted; run it again to follow them, and to restore the volumes. For providers other than Docker
 and hosts, it prints steps that you must run on the machines yourself.`
 

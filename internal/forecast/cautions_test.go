@@ -35,8 +35,10 @@ func TestPlanWarnsOfValidChangesThatCost(t *testing.T) {
 		{"a removed group", func(c *clusterFile) { c.groups = web }, `^\[\] \[\]$`},
 		{"a renamed group", func(c *clusterFile) { c.groups = strings.Replace(c.groups, "db", "sql", 1) }, "workers of db are deleted before the workers of sql run"},
 		{"a lost annotation", func(c *clusterFile) { c.annotations = "" }, `^\[Cluster default/prod: the protection from deletion ends`},
-		{"a pinned group", func(c *clusterFile) { c.version, c.groups = "v1.37.3", dbWith("version: v1.36.8") }, "db is pinned to v1.36.8, so it gets no new machines"},
-		{"a health check without a limit", func(c *clusterFile) { c.groups = dbWith("healthCheck: {" + ownCheck + "}") }, "MachineDeployment db replaces the whole check"},
+		{"a pinned group", func(c *clusterFile) { c.version, c.groups = "v1.37.3", dbWith("version: v1.36.8") },
+			"db is pinned to v1.36.8, so it gets no new machines"},
+		{"a health check without a limit", func(c *clusterFile) { c.groups = dbWith("healthCheck: {" + ownCheck + "}") },
+			"MachineDeployment db replaces the whole check"},
 		{"a health check with a limit", func(c *clusterFile) {
 			c.groups = dbWith("healthCheck: {" + ownCheck + ", remediation: {triggerIf: {unhealthyLessThanOrEqualTo: 1}}}")
 		}, `^\[\] \[\]$`},

@@ -105,8 +105,8 @@ func (r *chartRun) conflict(chart *helmv1.HelmChartProxy, step *releaseStep) str
 	}
 	place := charts.PlaceOf(step.after)
 	for _, other := range apistore.TypedObjects[helmv1.HelmChartProxy](r.Store, charts.ChartKind) {
-		samePlace := other.Name != chart.Name && other.DeletionTimestamp == nil && charts.PlaceFor(other.Spec.ReleaseSettings, other.Name) == place
-		if samePlace && charts.Selects(other, r.findCluster(step.cluster())) {
+		competes := other.Name != chart.Name && other.DeletionTimestamp == nil && charts.PlaceFor(other.Spec.ReleaseSettings, other.Name) == place
+		if competes && charts.Selects(other, r.findCluster(step.cluster())) {
 			return fmt.Sprintf("HelmChartProxy %s has the release %s too; choose another releaseName", other.Name, place)
 		}
 	}

@@ -14,19 +14,22 @@ import (
 func TestDiffNamesSecretFields(t *testing.T) {
 	const cluster, config = "apiVersion: cluster.x-k8s.io/v1beta2\nkind: Cluster\n", "apiVersion: bootstrap.cluster.x-k8s.io/v1beta2\nkind: KubeadmConfig\n"
 	const arguments = "spec: {kubeletExtraArgs: [{name: a, value: $}, {name: b, value: c}]}"
-	for text, want := range map[string]string{
-		cluster + "spec: {topology: {variables: [{name: password, value: $}]}}":                                             "spec.topology.variables.password.value: (not shown) -> (not shown)",
-		cluster + "spec: {topology: {variables: [{name: logins, value: [{name: $}]}]}}":                                     `spec.topology.variables.logins.value: [{"name":"(not shown)"}] -> [{"name":"(not shown)"}]`,
-		cluster + "spec: {topology: {workers: {machinePools: [{name: a, variables: {overrides: [{name: b, value: $}]}}]}}}": "spec.topology.workers.machinePools.a.variables.overrides.b.value: (not shown) -> (not shown)",
-		cluster + "spec: {topology: {variables: [{name: zone, value: zone-$}]}}":                                            "spec.topology.variables.zone.value: zone-old -> zone-new",
-		cluster + "metadata: {annotations: {kubectl.kubernetes.io/last-applied-configuration: $}}":                          `metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]: (not shown) -> (not shown)`,
-		config + "metadata: {labels: {topology.cluster.x-k8s.io/owned: ''}}\n" + arguments:                                  "spec.kubeletExtraArgs.a.value: (not shown) -> (not shown)",
-		config + "spec: {verbosity: $}":      "spec.verbosity: old -> new",
-		config + "spec: {bootCommands: [$]}": "spec.bootCommands: (not shown) -> (not shown)",
-
-		config + "spec: {ignition: {containerLinuxConfig: {additionalConfig: $}}}": "spec.ignition.containerLinuxConfig.additionalConfig: " +
-			"(not shown) -> (not shown)",
+	for _, test := range []struct{ text, want string }{
+		{cluster + "spec: {topology: {variables: [{name: password, value: $}]}}", "spec.topology.variables.password.value: (not shown) -> (not shown)"},
+		{cluster + "spec: {topology: {variables: [{name: logins, value: [{name: $}]}]}}",
+			`spec.topology.variables.logins.value: [{"name":"(not shown)"}] -> [{"name":"(not shown)"}]`},
+		{cluster + "spec: {topology: {workers: {machinePools: [{name: a, variables: {overrides: [{name: b, value: $}]}}]}}}",
+			"spec.topology.workers.machinePools.a.variables.overrides.b.value: (not shown) -> (not shown)"},
+		{cluster + "spec: {topology: {variables: [{name: zone, value: zone-$}]}}", "spec.topology.variables.zone.value: zone-old -> zone-new"},
+		{cluster + "metadata: {annotations: {kubectl.kubernetes.io/last-applied-configuration: $}}",
+			`metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]: (not shown) -> (not shown)`},
+		{config + "metadata: {labels: {topology.cluster.x-k8s.io/owned: ''}}\n" + arguments, "spec.kubeletExtraArgs.a.value: (not shown) -> (not shown)"},
+		{config + "spec: {verbosity: $}", "spec.verbosity: old -> new"},
+		{config + "spec: {bootCommands: [$]}", "spec.bootCommands: (not shown) -> (not shown)"},
+		{config + "spec: {ignition: {containerLinuxConfig: {additionalConfig: $}}}",
+			"spec.ignition.containerLinuxConfig.additionalConfig: (not shown) -> (not shown)"},
 	} {
+		text, want := test.text, test.want
 		state := func(value string) *unstructured.Unstructured {
 			object := &unstructured.Unstructured{}
 			if err := yaml.Unmarshal([]byte(strings.ReplaceAll(text, "$", value)), object); err != nil {

@@ -177,7 +177,8 @@ var controlPlaneRules = []webhookRule{
 	inCRD("replicas is odd with stacked etcd", accepted("KubeadmControlPlane", "spec.replicas=2", externalEtcd)),
 	inController("the same holds for the scale", "KubeadmControlPlane", "test/api/crds_test.go", `{"KubeadmControlPlane", 2, "replicas has to be odd"}`),
 	inCRD("the version is semantic", rejected("KubeadmControlPlane", "such as v1.37.1", "spec.version=1.36.x")),
-	inCRD("a version gets its v", accepted("KubeadmControlPlane", "spec.version=1.36.3")).testedBy("internal/forecast/versions_test.go", "func TestVersionsWithoutPrefix"),
+	inCRD("a version gets its v", accepted("KubeadmControlPlane", "spec.version=1.36.3")).
+		testedBy("internal/forecast/versions_test.go", "func TestVersionsWithoutPrefix"),
 	inController("no minor version is skipped", "KubeadmControlPlane", "test/api/crds_test.go", `"v1.38.0", skippedMinorError`),
 	inCRD("the infrastructure has a kind", rejected("KubeadmControlPlane", "spec.machineTemplate.", "spec.machineTemplate.spec.infrastructureRef.kind=")),
 	inCRD("rollouts surge by 1", accepted("KubeadmControlPlane")).stores("spec.rollout={strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1}}}"),

@@ -78,7 +78,8 @@ func (r *waveRecorder) expect(events watch.Interface, waves [][]string, complete
 
 // changeInWaves applies a class that one Cluster cannot follow, calls repair when the change has stopped, and compares the waves
 // and the replaced machines with the forecast.
-func changeInWaves(ctx context.Context, management client.WithWatch, class *unstructured.Unstructured, predicted *forecast.ClassForecast, repair func() error) error {
+func changeInWaves(ctx context.Context, management client.WithWatch, class *unstructured.Unstructured, predicted *forecast.ClassForecast,
+	repair func() error) error {
 	before, after, clusters := &clusterv1.MachineList{}, &clusterv1.MachineList{}, &clusterv1.ClusterList{}
 	for _, list := range []client.ObjectList{before, clusters} {
 		if err := management.List(ctx, list, client.InNamespace(fleetName)); err != nil {

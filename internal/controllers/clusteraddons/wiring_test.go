@@ -161,7 +161,8 @@ func (e testEnv) applyNetworkAgain() {
 
 func (e testEnv) damage() {
 	key := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: speakersKey.Namespace, Name: speakersKey.Name}}
-	e.Must(e.Client.Patch(e.Context(), key, merge(`{"metadata":{"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"controller","uid":"1"}]}}`)))
+	const owner = `{"apiVersion":"apps/v1","kind":"Deployment","name":"controller","uid":"1"}`
+	e.Must(e.Client.Patch(e.Context(), key, merge(`{"metadata":{"ownerReferences":[`+owner+`]}}`)))
 	agents, provisioner := ours(addons.Policies, "DaemonSet"), ours(addons.Storage, "Deployment")
 	e.Must(e.Client.Delete(e.Context(), agents))
 	e.Must(e.Client.Patch(e.Context(), provisioner, merge(`{"spec":{"replicas":0}}`)))

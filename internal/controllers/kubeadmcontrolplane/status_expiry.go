@@ -94,7 +94,8 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 	onHosts := slices.ContainsFunc(s.Machines, repair.OnHost)
 	switch {
 	case !s.Now.Before(certificates.expires):
-		certificates.nextStep = "renew them with slipway repair machine, or on the host with \"kubeadm certs renew all\" and a restart; see docs/guides/certificates.md"
+		certificates.nextStep = "renew them with slipway repair machine, or on the host with \"kubeadm certs renew all\" and a restart; " +
+			"see docs/guides/certificates.md"
 	case paused:
 		certificates.nextStep = "no rollout renews them while " + cause + "; resume it"
 	case s.Certificates[credentials.ClusterCA].KeyMissing:

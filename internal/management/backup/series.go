@@ -44,6 +44,36 @@ func (s Series) Name(at time.Time) string {
 // Path returns the path of a backup.
 func (s Series) Path(at time.Time) string { return filepath.Join(s.Folder, s.Name(at)) }
 
+// earlySuffix marks a backup between two regular ones. List and Prune ignore such files.
+const earlySuffix = "-early.age"
+
+// EarlyPath returns the path of an early backup.
+func (s Series) EarlyPath(at time.Time) string {
+	return strings.TrimSuffix(s.Path(at), ".age") + earlySuffix
+}
+
+func (s Series) isEarly(name string) bool {
+	stem, found := strings.CutSuffix(name, earlySuffix)
+	return found && s.isBackup(stem+".age")
+}
+
+// PruneEarly deletes the early backups except the newest backup, which the caller has just verified.
+func (s Series) PruneEarly(newest string) error {
+	entries, err := os.ReadDir(s.Folder)
+	if err != nil {
+		return explainWriteError(fmt.Errorf("read the backup folder: %w", err))
+	}
+	for _, entry := range entries {
+		if entry.Name() == newest || !s.isEarly(entry.Name()) {
+			continue
+		}
+		if err := os.Remove(filepath.Join(s.Folder, entry.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("delete early backup: %w", err)
+		}
+	}
+	return nil
+}
+
 // List returns the file names of the backups, the oldest first.
 func (s Series) List() ([]string, error) {
 	entries, err := os.ReadDir(s.Folder)
@@ -103,7 +133,7 @@ func (s Series) removePartialFiles() error {
 	for _, entry := range entries {
 		hidden, isHidden := strings.CutPrefix(entry.Name(), ".")
 		target, _, isPartial := strings.Cut(hidden, partialFileMarker)
-		if !isHidden || !isPartial || !s.isBackup(target) {
+		if !isHidden || !isPartial || !s.isBackup(target) && !s.isEarly(target) {
 			continue
 		}
 		if err := os.Remove(filepath.Join(s.Folder, entry.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {

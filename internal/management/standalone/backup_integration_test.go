@@ -260,9 +260,13 @@ func testEarlyBackups(t *testing.T, m *ManagementCluster, series backup.Series, 
 		}
 		var want []string
 		for _, at := range step.kept {
-			want = append(want, series.Name(minute(at)))
+			path := series.Path(minute(at))
+			if at%60 != 0 {
+				path = series.EarlyPath(minute(at))
+			}
+			want = append(want, path)
 		}
-		if names, err := series.List(); err != nil || !slices.Equal(names, want) {
+		if names, err := filepath.Glob(filepath.Join(series.Folder, "*")); err != nil || !slices.Equal(names, want) {
 			t.Errorf("minute %d: kept %v, %v; want %v", step.now, names, err, want)
 		}
 	}

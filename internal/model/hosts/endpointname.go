@@ -22,9 +22,9 @@ const mostAPIServers = 32
 // NameProblem returns why a text cannot be an endpoint of the type Name; empty if it can. Resolvers treat the refused names specially.
 func NameProblem(name string) string {
 	last := name[strings.LastIndex(name, ".")+1:]
-	hasDomain := len(validation.IsDNS1123Subdomain(name)) == 0 && last != name && last[0] >= 'a'
+	isQualifiedName := len(validation.IsDNS1123Subdomain(name)) == 0 && last != name && last[0] >= 'a'
 	reserved := last == "localhost" || strings.HasSuffix(name, ".cluster.local")
-	if !hasDomain || reserved {
+	if !isQualifiedName || reserved {
 		return fmt.Sprintf("an endpoint of the type %s is a DNS name in lower case with a domain, such as api.example.com or api.prod.internal, not %q",
 			hostsv1.EndpointName, name)
 	}

@@ -83,8 +83,8 @@ func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv
 		if trial.From == "" {
 			from = "outside, on the way that SSH takes"
 		}
-		onlyHost := !several && host.Spec.Claim == nil && host.Spec.Jump == nil
-		blocksAPIServer := onlyHost && slices.Contains(trial.Closed, 6443)
+		isLoneFreeHost := !several && host.Spec.Claim == nil && host.Spec.Jump == nil
+		blocksAPIServer := isLoneFreeHost && slices.Contains(trial.Closed, 6443)
 		if works || trial.From == "" && !blocksAPIServer {
 			report = f.warn
 		}

@@ -63,8 +63,8 @@ func (h *Host) settings() (settings, error) {
 		return s, fmt.Errorf("read %s: %w", settingsFile, err)
 	}
 	if e := s.Endpoint; e != nil {
-		freeIPv4 := e.Address.Is4() && e.Address.IsGlobalUnicast() && e.Address != s.NodeAddress
-		if !freeIPv4 || e.Port == 0 {
+		usableIPv4 := e.Address.Is4() && e.Address.IsGlobalUnicast() && e.Address != s.NodeAddress
+		if !usableIPv4 || e.Port == 0 {
 			return s, advice{fmt.Errorf("the host %s cannot hold the endpoint %s port %d", s.NodeAddress, e.Address, e.Port),
 				"Choose a free IPv4 address in the hosts' network as the endpoint."}
 		}

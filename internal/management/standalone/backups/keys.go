@@ -31,6 +31,10 @@ func LastKeyChange(ctx context.Context, c client.Reader) (last time.Time, _ erro
 		if !holdsKeys(secret.Name, secret.Labels[clusterv1.ClusterNameLabel]) {
 			continue
 		}
+		// A move keeps the times of the writes in the source.
+		if secret.CreationTimestamp.After(last) {
+			last = secret.CreationTimestamp.Time
+		}
 		for _, write := range secret.ManagedFields {
 			if write.Time != nil && write.Time.After(last) {
 				last = write.Time.Time

@@ -125,7 +125,11 @@ func runScheduledBackup(ctx context.Context, d datadir.Dir, state *State, versio
 	if err != nil {
 		return err
 	}
-	path, checked := series.Path(now), true
+	path, regularAt := series.Path(now), time.Time{}
+	if isEarly := !state.isDue(now); isEarly {
+		path, regularAt = series.EarlyPath(now), state.Result.lastRegular()
+	}
+	checked := true
 	size, err := Create(ctx, Options{DatabaseNotChecked: func() { checked = false }, Home: string(d), Path: path,
 		Recipients: recipients, Version: version, Now: now,
 		BinariesDir: func(string) (string, error) { return "", errors.New("the management cluster has just stopped") }})
@@ -136,33 +140,30 @@ func runScheduledBackup(ctx context.Context, d datadir.Dir, state *State, versio
 	if len(earlier) == 0 && state.Result.Last != "" {
 		state.Result.Warning = fmt.Sprintf("the earlier backups are no longer in %s: check that the right file system is mounted there", schedule.Folder)
 	}
-	previous, isEarly := state.Result, !state.isDue(now)
 	state.Result.Last, state.Result.LastAt, state.Result.LastSize = path, now.UTC().Truncate(time.Second), size
-	state.Result.RegularAt = time.Time{}
-	if isEarly {
-		state.Result.RegularAt = previous.lastRegular()
-	}
-	if checked && previous.lastIsEarly() && previous.Last != path {
-		if err := os.Remove(previous.Last); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("the backup was created, but the early one before it could not be deleted: %w", err)
-		}
-	}
+	state.Result.RegularAt = regularAt
 	return state.prune(series, path, checked)
 }
 
 // prune deletes no backups if the database of the newest one was not checked, because it may be
 // damaged.
 func (s *State) prune(series backup.Series, newest string, checked bool) error {
-	keep := s.Schedule.Keep
-	if s.Result.lastIsEarly() {
-		keep++
-	}
 	if !checked {
 		s.Result.Warning = "no old backups were deleted, because the disk of the data directory has no space to check the newest one: free some space"
-	} else if _, err := series.Prune(filepath.Base(newest), keep); err != nil {
+	} else if err := s.deleteOld(series, filepath.Base(newest)); err != nil {
 		return fmt.Errorf("the backup was created, but the old ones could not be deleted: %w", err)
 	}
 	kept, err := series.List()
 	s.Result.Kept = len(kept)
 	return err
+}
+
+// deleteOld deletes no regular backup for an early one.
+func (s *State) deleteOld(series backup.Series, newest string) error {
+	if !s.Result.lastIsEarly() {
+		if _, err := series.Prune(newest, s.Schedule.Keep); err != nil {
+			return err
+		}
+	}
+	return series.PruneEarly(newest)
 }

@@ -142,7 +142,8 @@ func ensureAuthority(home datadir.Dir, name string, now time.Time, mayReplace bo
 	} else if _, statErr := os.Stat(home.CertificatePath(name)); statErr == nil {
 		// A crash cannot cause this, because the key is written first. A new authority would invalidate
 		// all copied kubeconfigs, so the user decides.
-		return authority{}, false, fmt.Errorf("load certificate authority %s: %w: restore the matching key %s, or delete %s to create a new CA (copied kubeconfigs will stop working)",
+		return authority{}, false, fmt.Errorf("load certificate authority %s: %w: restore the matching key %s, "+
+			"or delete %s to create a new CA (copied kubeconfigs will stop working)",
 			home.CertificatePath(name), err, home.KeyPath(name), home.CertificatePath(name))
 	}
 	if !mayReplace {

@@ -70,7 +70,7 @@ func TestRotationRefusals(t *testing.T) {
 		"resume it first":              func(o *rotationObjects) { o.cluster.Spec.Paused = new(true) },
 		"not initialized":              func(o *rotationObjects) { o.cluster.Status = clusterv1.ClusterStatus{} },
 		"names no KubeadmControlPlane": func(o *rotationObjects) { o.cluster.Spec.ControlPlaneRef.Kind = "Hosted" },
-		"the CA is external":    func(o *rotationObjects) { delete(o.secrets[0].Data, credentials.KeyKey) },
+		"the CA is external":           func(o *rotationObjects) { delete(o.secrets[0].Data, credentials.KeyKey) },
 		"demo-ca does not exist":       func(o *rotationObjects) { o.secrets = o.secrets[1:] },
 		"may not change":               func(o *rotationObjects) { o.secrets[1].Type = corev1.SecretTypeTLS },
 		"upgrade to Kubernetes v1.33":  func(o *rotationObjects) { o.controlPlane.Spec.Version = "v1.32.4" },

@@ -46,8 +46,9 @@ func fence(r *record) []client.Object {
 			FailurePolicy: new(admissionv1.Fail), MatchConstraints: &admissionv1.MatchResources{ResourceRules: rules},
 			Validations: []admissionv1.Validation{{
 				Expression: `request.operation != "DELETE"`,
-				Message:    "slipway: Slipway uses this CRD, and its deletion would delete the objects of all clusters; remove the provider without pruning its CRDs",
-				Reason:     new(metav1.StatusReasonForbidden),
+				Message: "slipway: Slipway uses this CRD, and its deletion would delete the objects of all clusters; remove the provider without pruning its CRDs, " +
+					"or uninstall after: kubectl delete validatingadmissionpolicybinding " + name,
+				Reason: new(metav1.StatusReasonForbidden),
 			}, {
 				Expression: fmt.Sprintf(`request.operation == "DELETE" || request.resource.group == "apps" && (!((request.namespace + "/" + request.name) in [%s]) || `+
 					`dyn(object).spec.?replicas.orValue(0) == 0)`, strings.Join(managers, ", ")),

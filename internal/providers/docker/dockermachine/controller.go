@@ -126,8 +126,8 @@ func dockerMachinesForMachine(ctx context.Context, reader engine.Reader, kinds c
 	if len(keys) > 0 && kinds == conversion.Dev && kinds.Reader(reader).Get(ctx, keys[0], &infrav1.DockerMachine{}) != nil {
 		return nil // it has another backend or does not exist yet
 	}
-	isServingControlPlane := machines.IsControlPlane(machine) && machine.Status.NodeRef.IsDefined() && machine.DeletionTimestamp == nil
-	if len(keys) == 0 || !isServingControlPlane {
+	isJoinedControlPlane := machines.IsControlPlane(machine) && machine.Status.NodeRef.IsDefined() && machine.DeletionTimestamp == nil
+	if len(keys) == 0 || !isJoinedControlPlane {
 		return keys
 	}
 	list, err := listClusterMachines(ctx, reader, machine)

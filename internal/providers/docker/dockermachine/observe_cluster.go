@@ -148,9 +148,9 @@ func findAddonSource(kinds conversion.Kinds, list []clusterv1.Machine, machine *
 		at, err := version.ParseSemantic(other.Spec.Version)
 		ref := other.Spec.InfrastructureRef
 		hasOtherVersion := err == nil && other.Spec.Version != machine.Spec.Version
-		isServingControlPlane := machines.IsControlPlane(other) && other.DeletionTimestamp == nil && other.Status.NodeRef.IsDefined()
+		isJoinedControlPlane := machines.IsControlPlane(other) && other.DeletionTimestamp == nil && other.Status.NodeRef.IsDefined()
 		hasSameKind := ref.Kind == kind.Kind && ref.APIGroup == kind.Group
-		if !hasOtherVersion || !isServingControlPlane || !hasSameKind {
+		if !hasOtherVersion || !isJoinedControlPlane || !hasSameKind {
 			continue
 		}
 		if best == nil || newest.LessThan(at) || (!at.LessThan(newest) && other.Name < best.Name) {
