@@ -180,6 +180,9 @@ func (t *tool) up(ctx context.Context, flags upFlags) error {
 	if err := flags.check(); err != nil {
 		return err
 	}
+	if warning := ports.AddressWarning(flags.listenAddress); warning != "" {
+		t.warnf("%s", warning)
+	}
 	version, versionGiven := flags.kubernetesVersion, flags.given(flagKubernetesVersion)
 	other, err := otherOwner(ctx, flags.home)
 	if err != nil {
