@@ -34,6 +34,9 @@ func (t *tool) forecastUpgrade(ctx context.Context, m *managementCluster, flags 
 		t.printNote("there is no forecast of the machines: %s", phrase.OneLine(err.Error()))
 		return nil, ctx.Err()
 	}
+	for _, warning := range predicted.StuckDrains {
+		t.warnf("%s", warning)
+	}
 	if flags.dryRun {
 		fmt.Fprint(t.err, forecast.WaysText(predicted.Ways, ""))
 		// The forecast also has the classes of other clusters.

@@ -68,6 +68,8 @@ type Forecast struct {
 	Mistakes []string `json:"mistakes,omitempty"`
 	// Warnings name mistyped settings, and the hazards of upgrades, which the caller finds in the workload clusters.
 	Warnings []string `json:"warnings,omitempty"`
+	// StuckDrains are the Warnings about updates in place whose drain cannot end.
+	StuckDrains []string `json:"-"`
 	// Notes are sentences about unread objects and about assumptions.
 	Notes []string `json:"notes,omitempty"`
 	// IncompleteReason explains why the simulation ended before everything was settled; empty if it did
@@ -129,7 +131,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	// Details name the token of each Machine, which a copy does not have.
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	simulator.awaitsWindows = len(simulator.policies()) > 0
-	before := simulator.machineObjects()
+	before, stranded := simulator.machineObjects(), simulator.strandedBudgets()
 	if err := simulator.prune(ctx, options.Deletions); err != nil {
 		return forecast, err
 	}
@@ -146,7 +148,8 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Losses = append(simulator.workerLosses(before), forecast.Losses...)
-	forecast.Warnings = append(forecast.Warnings, simulator.clusterWarnings(options.DryRuns)...)
+	forecast.StuckDrains = drainWarnings(forecast.Ways, stranded)
+	forecast.Warnings = slices.Concat(forecast.Warnings, simulator.clusterWarnings(options.DryRuns), forecast.StuckDrains)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
 	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)

@@ -112,6 +112,6 @@ func (b *budgetState) reserve(pod *corev1.Pod) *evictionBlock {
 			phraseBudget+" %d of %d Pods healthy, so it never allows a disruption: scale up its Pods, or relax or delete it",
 			budget.Name, status.DesiredHealthy, status.ExpectedPods)}
 	}
-	return &evictionBlock{message: fmt.Sprintf(phraseBudget+" %s and has %d: repair its Pods, or relax it",
+	return &evictionBlock{message: fmt.Sprintf(phraseBudget+" %s and has %d: repair its Pods, give them a Node, or relax it",
 		budget.Name, plan.Pluralize(int(status.DesiredHealthy), "healthy Pod", "healthy Pods"), status.CurrentHealthy)}
 }
