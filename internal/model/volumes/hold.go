@@ -24,8 +24,8 @@ type Advice string
 
 // The advice for each cause of a deletion.
 const (
-	UpdateInPlace Advice = "undo the change, " + MoveData + ", or update in place: add --in-place to slipway upgrade, or set the annotation " +
-		inplace.StrategyAnnotation + " to " + Advice(inplace.Only)
+	UpdateInPlace Advice = "undo the change, " + MoveData + ", or update in place: set updateStrategy: " + Advice(inplace.Only) +
+		" in ClusterSettings, or add --in-place to slipway upgrade"
 	UndoChange Advice = "undo the change, or " + MoveData
 	ScaleBack  Advice = "raise the replicas again, or " + MoveData
 	RepairHost Advice = "repair the machine"

@@ -198,7 +198,7 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 		return append(suggestCreation(*missing), a.edit(cause.Object))
 	}
 	if diagnosis.TopologyFailed(cause.Condition) {
-		return []Suggestion{advice("correct spec.topology, or refer to your own objects in spec.infrastructureRef and spec.controlPlaneRef:"), a.edit(cause.Object)}
+		return []Suggestion{advice("correct spec.topology in the cluster's file and apply it, or edit the Cluster:"), a.edit(cause.Object)}
 	}
 	var steps []Suggestion
 	if event := diagnosis.BlockedEvent(a.Tree, cause.GetUID(), cause.Condition); event != nil && advisersByEvent[event.Reason] != nil {
