@@ -51,7 +51,7 @@ func testHosts(c commandLine) {
 	c.expect("host list -A -o wide", 0, "metal", "arm64")
 	c.expect("host list -n metal -o yaml", 0, "kind: Host\n", "!managedFields")
 	c.expect(create+"10.244.0.2", 1, "address of Host h2", "works without an endpoint")
-	c.expect(create+"10.244.1.100", 1, "not in the network of the virtual IP")
+	c.expect(create+"10.244.1.100", 1, "no Host can carry the virtual IP")
 	c.expect(create+"10.244.0.100 --worker-machine-count 2", 1, "a-workers needs 2 Hosts and would get 1")
 	c.expect(create+"10.244.0.100 --pod-cidr 10.244.0.0/16", 1, "overlaps the Cluster's range")
 	c.expect(create+"10.244.0.100 --host-selector arch!=amd64", 1, "Building hosts/"+operations.DefaultVersion+"-arm64 first", "builds no images")
