@@ -572,6 +572,8 @@ test("a chart shows its releases, the failed one first", async () => {
 });
 
 test("a built-in class creates a cluster, whose settings show their sources and held waves", async () => {
+  await m.slipway("down");
+  await m.up(); // with the controllers again
   await m.kubectl("create namespace fleet");
   await visit(page, "create?class=/slipway-memory-v2");
   await page.getByRole("option", { name: "slipway-memory-v2 (built in)", selected: true }).waitFor({ state: "attached" });

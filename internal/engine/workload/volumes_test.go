@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 func checkVolumes(t *testing.T, c *Connections, writes client.Client, events <-chan engine.WorkloadEvent) {
@@ -35,6 +36,7 @@ func checkVolumes(t *testing.T, c *Connections, writes client.Client, events <-c
 		ClaimRef:               &corev1.ObjectReference{Namespace: "shop", Name: "data"},
 		NodeAffinity:           &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: onHost}}}},
 	}}
+	volume.Annotations = map[string]string{"pv.kubernetes.io/provisioned-by": volumes.Provisioner} // only these can be stranded
 	err := writes.Create(t.Context(), volume)
 	c.LocalVolumes(demo, "a") // starts the watch
 	await("[shop/data]", err)
