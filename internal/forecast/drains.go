@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
 // strandedBudgets returns, by the display name of a Machine, the budgets that need a Pod of its Node for which no other Node exists. The
@@ -91,13 +92,30 @@ func typedObjects[T any](c *workloadCluster, kind schema.GroupVersionKind) (all 
 	return all
 }
 
+// forgetGrownClusters drops the Machines of clusters that get further workers, which end the wait.
+func forgetGrownClusters(stranded map[string][]string, before, after []*clusterv1.Machine) {
+	clusterOf := func(machine *clusterv1.Machine) string { return machine.Namespace + "/" + machine.Spec.ClusterName }
+	growth := map[string]int{}
+	for _, machine := range slices.DeleteFunc(slices.Clone(after), machines.IsControlPlane) {
+		growth[clusterOf(machine)]++
+	}
+	for _, machine := range slices.DeleteFunc(slices.Clone(before), machines.IsControlPlane) {
+		growth[clusterOf(machine)]--
+	}
+	for _, machine := range before {
+		if growth[clusterOf(machine)] > 0 {
+			delete(stranded, displayName(clusterv1.MachineKind, client.ObjectKeyFromObject(machine)))
+		}
+	}
+}
+
 // drainWarnings names the updates in place that would wait in their drain. A successor would take the Pods, but an update has none.
 func drainWarnings(ways []Way, stranded map[string][]string) (warnings []string) {
 	for _, way := range ways {
 		if budgets := stranded[way.Object]; way.InPlace && way.Drain && len(budgets) > 0 {
 			slices.Sort(budgets)
-			warnings = append(warnings, fmt.Sprintf("%s: no other Node takes its Pods, so its drain would wait for the PodDisruptionBudget %s, "+
-				"and its other Pods would stay down meanwhile. First add a worker, or delete the budget.", way.Object, strings.Join(budgets, " and ")))
+			warnings = append(warnings, fmt.Sprintf("%s: its drain would not end, unlike in this plan: no other Node takes its Pods, and the "+
+				"PodDisruptionBudget %s keeps one. Its other Pods would stay down. First add a worker, or delete the budget.", way.Object, strings.Join(budgets, " and ")))
 		}
 	}
 	return warnings

@@ -17,14 +17,15 @@ import (
 
 func TestPlanWarnsOfADrainWithoutAnotherNode(t *testing.T) {
 	for _, test := range []struct {
-		name, strategy, workers string
-		tolerations             []corev1.Toleration
-		want                    string
+		name, strategy, workers, workersAfter string
+		tolerations                           []corev1.Toleration
+		want                                  string
 	}{
-		{"the only worker", "InPlaceOnly", "1", nil, "its drain would wait for the PodDisruptionBudget default/web"},
-		{"two workers", "InPlaceOnly", "2", nil, "!drain would wait"},
-		{"a successor", "Replace", "1", nil, "!drain would wait"},
-		{"Pods for the control plane", "InPlaceOnly", "1", []corev1.Toleration{{Operator: corev1.TolerationOpExists}}, "!drain would wait"},
+		{"the only worker", "InPlaceOnly", "1", "1", nil, "drain would not end.*PodDisruptionBudget default/web"},
+		{"two workers", "InPlaceOnly", "2", "2", nil, "!drain"},
+		{"a second worker in the same file", "InPlaceOnly", "1", "2", nil, "!drain"},
+		{"a successor", "Replace", "1", "1", nil, "!drain"},
+		{"Pods for the control plane", "InPlaceOnly", "1", "1", []corev1.Toleration{{Operator: corev1.TolerationOpExists}}, "!drain"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -32,7 +33,7 @@ func TestPlanWarnsOfADrainWithoutAnotherNode(t *testing.T) {
 			r := newRepository(t, file.files().settings("prod", "clusterName: prod, updateStrategy: "+test.strategy))
 			r.addGuardedPods(test.tolerations)
 
-			file.version = "v1.37.3"
+			file.version, file.groups = "v1.37.3", "{class: worker, name: a, replicas: "+test.workersAfter+"}"
 			options := forecastOptions(t, r.Simulator, workloadConnections{r.Simulator}, file.files()["Cluster/prod"])
 			options.Controllers = settingsControllers()
 			got, err := RunForecast(t.Context(), options)

@@ -148,6 +148,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Losses = append(simulator.workerLosses(before), forecast.Losses...)
+	forgetGrownClusters(stranded, before, simulator.machineObjects())
 	forecast.StuckDrains = drainWarnings(forecast.Ways, stranded)
 	forecast.Warnings = slices.Concat(forecast.Warnings, simulator.clusterWarnings(options.DryRuns), forecast.StuckDrains)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
