@@ -52,8 +52,8 @@ func misspelledKey(annotations map[string]string) (first string) {
 // NotPossibleReason is the reason of an owner that is blocked by the strategy Only.
 const NotPossibleReason = "InPlaceUpdateNotPossible"
 
-// NotPossibleMessage adds the next step to the cause of NotPossibleReason.
+// NotPossibleMessage adds the next step to the cause of NotPossibleReason. Commands recognize the stop by the annotation with its "=".
 func NotPossibleMessage(cause string) string {
-	return fmt.Sprintf("%s; undo the change, or allow new Machines with updateStrategy: %s in ClusterSettings (or in the annotation %s, if it has one)",
+	return fmt.Sprintf("%s; undo the change, or allow new Machines with updateStrategy: %s in ClusterSettings (without them: the annotation %s=%[2]s)",
 		cause, IfPossible, StrategyAnnotation)
 }
