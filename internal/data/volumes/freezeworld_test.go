@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -177,12 +178,25 @@ func (w *frozenWorld) interrupt(pod testPod) (agent int, result func(string) vol
 	text, _ := os.ReadFile(w.root + "a/agent")
 	agent, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	w.must(err)
-	if w.must(unix.Kill(agent, unix.SIGSTOP)); !pod.frozen() {
+	// Before the copy begins, the agent may still repeat its request to freeze, and so undo a thaw that does no harm.
+	for pod.frozen() && !hasOpen(agent, "/count") {
+		time.Sleep(time.Millisecond)
+	}
+	w.must(unix.Kill(agent, unix.SIGSTOP))
+	if !pod.frozen() {
 		w.must(unix.Kill(agent, unix.SIGCONT))
 		result("")
 		return w.interrupt(pod)
 	}
 	return agent, result
+}
+
+func hasOpen(process int, suffix string) bool {
+	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", process))
+	return slices.ContainsFunc(descriptors, func(descriptor string) bool {
+		file, _ := os.Readlink(descriptor)
+		return strings.HasSuffix(file, suffix)
+	})
 }
 
 // saved returns the start of a file in the draft of a claim.

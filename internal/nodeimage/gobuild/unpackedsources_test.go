@@ -39,7 +39,11 @@ func TestEmbeddedSourcesAreComplete(t *testing.T) {
 		return h.Sum(), packages
 	}
 	for _, module := range modules {
-		wantHash, wantPackages := look(filepath.Join("..", module))
+		inCheckout := filepath.Join("..", module)
+		if module == "podnetwork" {
+			inCheckout = filepath.Join("../..", module)
+		}
+		wantHash, wantPackages := look(inCheckout)
 		if hash, packages := look(filepath.Join(unpacked, module)); hash != wantHash || packages != wantPackages {
 			t.Errorf("%s: the checkout has %s\n%s\nthe archive %s\n%s", module, wantHash, wantPackages, hash, packages)
 		}
