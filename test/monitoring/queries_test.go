@@ -154,6 +154,7 @@ func (s *servers) createClusters() {
 	// The workers of stuck get a template whose machines do not start.
 	stuck := strings.Replace(cluster("stuck", 2, 20), "name: stuck\n      bootstrap:", "name: slow\n      bootstrap:", 1)
 	all := cluster("healthy", 2, 3650) + cluster("broken", 0, 3650) + cluster("paused", 0, 5) + stuck
+	s.run("kubectl delete validatingadmissionpolicybinding slipway-cluster-references") // it would refuse the last patch
 	s.run("kubectl create -f testdata/faults.yaml -f", s.write("clusters.yaml", all))
 	const wait = "kubectl wait --timeout=4m "
 	s.run(wait + "--for=condition=Available cluster/healthy cluster/broken cluster/paused")
