@@ -140,15 +140,22 @@ type listing struct {
 	err     error
 }
 
+// sequentialReader takes one request at a time. The reader of the simulation is one, because a run must be repeatable.
+type sequentialReader interface{ Sequential() }
+
 // listLabelled sends the requests for all new kinds at once.
 func (v survey) listLabelled(ctx context.Context, kinds []schema.GroupVersionKind) {
 	answers := make([]listing, len(kinds))
 	var group sync.WaitGroup
+	_, oneAtATime := v.Reader.(sequentialReader)
 	for i, kind := range kinds {
 		var listed bool
 		answers[i], listed = v.labelled[kind]
 		if !listed {
 			group.Go(func() { answers[i].objects, answers[i].err = v.list(ctx, kind, client.HasLabels{addons.Label}) })
+		}
+		if oneAtATime {
+			group.Wait()
 		}
 	}
 	group.Wait()

@@ -160,6 +160,9 @@ func (sim *Simulation) interleave() {
 	sim.Actor = acting
 }
 
+// Sequential asks controllers for one request at a time: each draws random numbers, and the store has no lock.
+func (*apiClient) Sequential() {}
+
 func (c *apiClient) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	sim := c.process.Sim
 	if c.workload && !sim.Workload.Reachable() {
