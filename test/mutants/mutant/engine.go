@@ -69,7 +69,7 @@ var engineMutants = []Mutant{
 		New:         "p.Healthy+1 >= Quorum(p.Voters) }",
 	},
 	{
-		Name: "event-filter-too-narrow", Seed: 28, Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",
+		Name: "event-filter-too-narrow", Seed: 9, Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",
 		Description: "a new owner of the MachineSet does not trigger its Machines",
 		File:        "internal/controllers/machine/controller.go",
 		Old:         `" ", controller.Kind, " ", controller.Name, " ", controller.UID,`,
