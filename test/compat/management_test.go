@@ -79,7 +79,7 @@ func (m *management) try(arguments ...string) ([]byte, error) {
 	command.Stderr = &complaint
 	output, err := command.Output()
 	if err != nil {
-		return nil, fmt.Errorf("slipway %s: %w\n%s", strings.Join(arguments, " "), err, complaint.String())
+		return nil, fmt.Errorf("slipway %s: %w\n%s%s", strings.Join(arguments, " "), err, output, complaint.String())
 	}
 	return output, nil
 }
