@@ -43,7 +43,6 @@ func TestFaultsDuringRollouts(t *testing.T) {
 	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
 	w := m.waitForCluster(key, 3, 1)
 	m.mustKubectl(fmt.Sprintf(healthChecks, key.Name), "apply", "-f", "-")
-	controlPlane := "kubeadmcontrolplane/" + w.controlPlane(t).Name
 	expectComplete := func(t *testing.T) {
 		t.Helper()
 		m.waitForCluster(key, 3, 1)
@@ -52,7 +51,7 @@ func TestFaultsDuringRollouts(t *testing.T) {
 
 	m.step("management process killed at random", func(t *testing.T) {
 		upgraded := make(chan result, 1)
-		probe := w.probeAPI(t)
+		newConnections, oneConnection := w.probeAPI(t), w.probeAPIConnection(t)
 		go func() { upgraded <- m.slipway("upgrade", "cluster", key.Name, "--to", talkTo, "--control-plane-only") }()
 		for range 5 {
 			time.Sleep(time.Duration(2+rand.IntN(12)) * time.Second)
@@ -63,10 +62,14 @@ func TestFaultsDuringRollouts(t *testing.T) {
 		<-upgraded // fails if the management cluster was down
 		m.mustSlipway("upgrade", "cluster", key.Name, "--to", talkTo, "--wait")
 		expectComplete(t)
-		probe.expectAvailable()
+		newConnections.expectAvailable()
+		oneConnection.expectAvailable()
+		w.expectAddons(t, talkTo)
+		w.expectVersions(t, true, talkTo, talkTo, talkTo)
+		w.expectVersions(t, false, talkTo)
 	})
 	m.step("etcd leader killed", func(t *testing.T) {
-		m.mustSlipway("rollout", "restart", controlPlane)
+		awaitEnd := w.restartControlPlane(t)
 		eventually(t, reportTimeout, "the rollout has started", func() string {
 			if got := len(w.machineNames(t, true)); got < 4 {
 				return fmt.Sprintf("%d Machines", got)
@@ -75,24 +78,24 @@ func TestFaultsDuringRollouts(t *testing.T) {
 		})
 		leader := w.etcdLeader(t)
 		w.killMachine(t, leader)
-		w.waitForRollout(t, talkTo, nil)
+		awaitEnd()
 		w.waitForReplacement(t, 3, 1, leader)
 		w.expectVoters(t, 3)
 	})
 	m.step("machine paused for a minute", func(t *testing.T) {
-		m.mustSlipway("rollout", "restart", controlPlane)
+		awaitEnd := w.restartControlPlane(t)
 		w.pauseMachine(t, w.machineNames(t, true)[1], time.Minute)
-		w.waitForRollout(t, talkTo, nil)
+		awaitEnd()
 		expectComplete(t)
 	})
 	m.step("load balancer restarted", func(t *testing.T) {
-		m.mustSlipway("rollout", "restart", controlPlane)
+		awaitEnd := w.restartControlPlane(t)
 		time.Sleep(5 * time.Second)
 		name := containers.LoadBalancerName(m.id, key)
 		if _, err := m.engine.ContainerRestart(t.Context(), name, dockerclient.ContainerRestartOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		w.waitForRollout(t, talkTo, nil)
+		awaitEnd()
 		expectComplete(t)
 	})
 	m.recordVolumes()

@@ -53,7 +53,6 @@ func TestRented(t *testing.T) {
 	r.step("backups", r.testBackups)
 	r.step("HTTPS", r.testHTTPS)
 	r.step("large transfer", r.testLargeTransfer)
-	r.step("speed", r.testSpeed)
 
 	r.withApplication("addresses", r.testAddresses)
 	r.withApplication("refused ports", r.testRefusedPorts)

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
@@ -62,9 +63,15 @@ func (r rentedTest) testLargeTransfer(t *testing.T) {
 		r.iperf("pod-"+wide.Name, r.iperfAddress(narrow), "--bytes=50M"), r.iperf("pod-"+narrow.Name, r.iperfAddress(wide), "--bytes=50M"))
 }
 
-// testSpeed takes turns between two Pods and a link between their hosts. docs/development/benchmarks.md has the method.
-func (r rentedTest) testSpeed(t *testing.T) {
-	a, b := r.servers[0], r.servers[1]
+// TestEncryptionSpeed takes turns between two Pods and a link between their hosts. docs/development/benchmarks.md has the method.
+func TestEncryptionSpeed(t *testing.T) {
+	long.Benchmark(t, "bench-encryption")
+	hosts := rentedHosts(3)
+	r := rentedTest{soak: &soak{hostCluster: hostCluster{hostPool: newRentedPool(t, hosts...)}, rented: true}, servers: hosts}
+	r.add(nil, hosts...)
+	r.rentedFile(version).apply("--wait=9m")
+	r.w = r.waitForCluster(keyOf("prod"), 3, 0)
+	a, b := hosts[0], hosts[1]
 	defer r.startIperf(a, b)()
 	mtu := strings.TrimSpace(r.w.kubectl("", "exec", "pod-"+a.Name, "--", "cat", "/sys/class/net/eth0/mtu").stdout)
 	ends, keys := []*testhosts.Host{a, b}, make([]string, 2)

@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-
-	"github.com/slipway-project/slipway/test/long"
 )
 
 // testAvailability scales a control plane to three machines, kills one of them and the worker, and scales it down again.
@@ -55,26 +53,18 @@ func (w *workloadCluster) expectRepairWithoutTimeout(t *testing.T, killed string
 	})
 }
 
-// TestRestartRollout replaces all control-plane machines with new ones of the same version.
-func TestRestartRollout(t *testing.T) {
-	long.Case(t)
-	m := startManagementCluster(t)
-	key := keyOf("replaced")
-	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
-	w := m.waitForCluster(key, 3, 1)
-	old := w.machineNames(t, true)
-	newConnections, oneConnection := w.probeAPI(t), w.probeAPIConnection(t)
-	m.mustSlipway("rollout", "restart", "kubeadmcontrolplane/"+w.controlPlane(t).Name)
-	w.waitForRollout(t, version, func(machines []string) string {
-		if remaining := slices.DeleteFunc(slices.Clone(machines), func(name string) bool { return !slices.Contains(old, name) }); len(remaining) > 0 {
-			return "old Machines still exist: " + strings.Join(remaining, ", ")
-		}
-		return ""
-	})
-	m.waitForCluster(key, 3, 1)
-	w.expectVoters(t, 3)
-	newConnections.expectAvailable()
-	oneConnection.expectAvailable()
-	m.recordVolumes()
-	m.mustSlipway("delete", "cluster", key.Name, "--wait")
+// restartControlPlane begins a rollout of the same version. The result waits until it has replaced all Machines.
+func (w *workloadCluster) restartControlPlane(t *testing.T) (awaitEnd func()) {
+	t.Helper()
+	old, controlPlane := w.machineNames(t, true), w.controlPlane(t)
+	w.management.mustSlipway("rollout", "restart", "kubeadmcontrolplane/"+controlPlane.Name)
+	return func() {
+		t.Helper()
+		w.waitForRollout(t, controlPlane.Spec.Version, func(machines []string) string {
+			if remaining := slices.DeleteFunc(machines, func(name string) bool { return !slices.Contains(old, name) }); len(remaining) > 0 {
+				return "old Machines still exist: " + strings.Join(remaining, ", ")
+			}
+			return ""
+		})
+	}
 }

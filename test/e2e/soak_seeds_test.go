@@ -24,10 +24,6 @@ var pinnedSeeds = map[uint64]string{
 	5: "volume-backup no-dns-pods kill-kube-apiserver@first kill-containerd@db management-lost check link-flap@first rules-everywhere forwarding@db",
 	6: "firewall-reload certificate-name no-metrics kill-kube-proxy@last stop-kubelet@first link@db kill-slipway-network@first " +
 		"volume-move network-restart@first",
-	94:  "kill-agent-during@freeze-Frozen down-during@move-Held volume-drill",
-	109: "volume-folder power-during@restore-Copying loss-during@stop-Finishing",
-	110: "kill-during@move-Held volume-freeze",
-	123: "settings-pruned",
 	228: "silence@db wireguard-device@last dead-webhook pod-routes@db kill-containerd@db volume-freeze firewall-reload management-off manifest@last " +
 		"maintain@first",
 	234: "api-table@last api-name@db no-load-balancer kill-kube-proxy@first no-dns-pods management-off power-cut stop-kubelet@db settings-pruned volume-drill",
@@ -45,24 +41,31 @@ func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
 	return names
 }
 
-// listedSeeds returns the steps that shards draw on the cluster of the file, by their seed. A line that names its steps draws nothing.
-func listedSeeds(t *testing.T) map[uint64][]string {
+// listedRun is a soak that a shard runs on the cluster of the file.
+type listedRun struct {
+	seed  uint64
+	steps []string
+	// named is true if the shard names the steps, so that the seed draws only the hosts' systems.
+	named bool
+}
+
+func listedRuns(t *testing.T) (runs []listedRun) {
 	t.Helper()
 	text, err := os.ReadFile("../checks.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	seeds := map[uint64][]string{}
-	for _, match := range regexp.MustCompile(`(?m)^[^#\n]*\brun: make soak SEED=(\d+)(?: STEPS=(new))? *(?:[,}]|$)`).FindAllSubmatch(text, -1) {
-		seed, err := strconv.ParseUint(string(match[1]), 10, 64)
-		if err == nil {
-			seeds[seed], err = soakRows().choose(seed, string(match[2]))
+	for _, match := range regexp.MustCompile(`(?m)^[^#\n]*\bmake soak SEED=(\d+)(?: STEPS='([^']+)')? *(?:[,}]|$)`).FindAllSubmatch(text, -1) {
+		run := listedRun{named: len(match[2]) > 0}
+		if run.seed, err = strconv.ParseUint(string(match[1]), 10, 64); err == nil {
+			run.steps, err = soakRows().choose(run.seed, string(match[2]))
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
+		runs = append(runs, run)
 	}
-	return seeds
+	return runs
 }
 
 // countRows returns how often the seeds draw each row.
@@ -90,9 +93,9 @@ func seedsFrom(first, count uint64) (seeds []uint64) {
 
 func TestSeedsKeepTheirSteps(t *testing.T) {
 	table := soakRows()
-	for seed, names := range listedSeeds(t) {
-		if got := strings.Join(names, " "); got != pinnedSeeds[seed] {
-			t.Errorf("pinnedSeeds has %q, but the seed draws\n%d: %q,", pinnedSeeds[seed], seed, got)
+	for _, run := range listedRuns(t) {
+		if got := strings.Join(run.steps, " "); !run.named && got != pinnedSeeds[run.seed] {
+			t.Errorf("pinnedSeeds has %q, but the seed draws\n%d: %q,", pinnedSeeds[run.seed], run.seed, got)
 		}
 	}
 	for first := uint64(1); first < table.lastSeed(); first += seedsPerBlock {
@@ -151,11 +154,14 @@ func TestSeedsDrawEveryStep(t *testing.T) {
 
 func TestSeedsOfShardsDrawEveryRow(t *testing.T) {
 	table := soakRows()
-	drawn := slices.Concat(slices.Collect(maps.Values(listedSeeds(t)))...)
+	var drawn []string
+	for _, run := range listedRuns(t) {
+		drawn = append(drawn, run.steps...)
+	}
 	for _, row := range table.rows() {
 		if !slices.ContainsFunc(row.choices(), func(choice string) bool { return slices.Contains(drawn, row.name+choice) }) {
 			seeds := slices.DeleteFunc(seedsFrom(1, table.lastSeed()), func(seed uint64) bool { return countRows(t, table, seed)[row.name] == 0 })
-			t.Errorf("no seed of test/checks.yaml draws %s; add a shard for one of %v", row.name, seeds)
+			t.Errorf("no shard of test/checks.yaml runs %s; add it to the STEPS of one, or add a shard for one of the seeds %v", row.name, seeds)
 		}
 	}
 }

@@ -57,24 +57,6 @@ func TestUpgrade(t *testing.T) {
 	m.expectNothingLeft(retained)
 }
 
-// TestUpgradeCommand upgrades a cluster of slipway create cluster with one command.
-func TestUpgradeCommand(t *testing.T) {
-	long.Case(t)
-	m := startManagementCluster(t)
-	m.mustSlipway("create", "cluster", "one", "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
-	w := m.waitForCluster(keyOf("one"), 3, 1)
-	probe := w.probeAPI(t)
-	m.mustSlipway("upgrade", "cluster", "one", "--to", talkTo, "--wait")
-	m.waitForCluster(w.key, 3, 1)
-	probe.expectAvailable()
-	w.expectVoters(t, 3)
-	w.expectAddons(t, talkTo)
-	w.expectVersions(t, true, talkTo, talkTo, talkTo)
-	w.expectVersions(t, false, talkTo)
-	m.recordVolumes()
-	m.mustSlipway("delete", "cluster", "one", "--wait")
-}
-
 // expectVersions compares the kubelet versions, either of the control plane or of the workers.
 func (w *workloadCluster) expectVersions(t *testing.T, controlPlane bool, want ...string) {
 	t.Helper()

@@ -248,6 +248,7 @@ func (d databases) restoreAndCheck(t *testing.T, db frozenApp, backups []volumet
 
 // TestFreezeSpeed measures the pause that a client of PostgreSQL sees. docs/development/benchmarks.md has the method.
 func TestFreezeSpeed(t *testing.T) {
+	long.Benchmark(t, "bench-freeze")
 	d := startDatabases(t)
 	// Only the small claim has a schedule, without which it would not be saved with the other.
 	d.applyRules(`{match: default/wal, consistency: Freeze}, {match: default/data, skip: true, consistency: Freeze, maxFreezeSeconds: 300}`)

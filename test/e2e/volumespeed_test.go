@@ -34,7 +34,7 @@ var volumeShapes = []struct{ name, fill, change string }{
 
 // TestVolumeSpeed takes turns with rsync between two hosts. docs/development/benchmarks.md has the method.
 func TestVolumeSpeed(t *testing.T) {
-	long.Case(t)
+	long.Benchmark(t, "bench-volumes")
 	a, b := &testhosts.Host{Name: "a"}, &testhosts.Host{Name: "b"}
 	p := newHostPool(t, a, b)
 	p.add(nil, a, b)

@@ -19,6 +19,14 @@ func Case(t testing.TB) {
 	}
 }
 
+// Benchmark skips a test that only measures, unless Variable is set, as its target of the Makefile does. It belongs to no shard.
+func Benchmark(t testing.TB, target string) {
+	t.Helper()
+	if os.Getenv(Variable) == "" {
+		t.Skip("a benchmark: run make " + target)
+	}
+}
+
 // Scenario skips a test in make test and the gate. make test-all and the full tier run it.
 func Scenario(t testing.TB) {
 	t.Helper()
