@@ -97,7 +97,7 @@ dist: go ## build the packages of a release in bin/dist (ARCH=amd64 for one arch
 
 check: checks ## run linters, and check generated files, modules and the rules of the source tree
 	@hack/lint/check.sh
-gen: go ## generate CRDs, RBAC rules, the embedded sources, and the references and versions in the manual
+gen: go ## generate CRDs, RBAC rules, the embedded sources, and the references, versions and test results in the manual
 	@api/gen/run.sh
 	go test ./cmd/slipway ./internal/nodeimage/sources ./internal/webui -update
 	hack/update-versions
@@ -153,10 +153,12 @@ prometheus:
 	@hack/prerequisites prometheus
 
 # test/checks.yaml has the full tier and the shards. The targets after e2e-long are names of some.
-ci-full e2e-stale: export SLIPWAY_DOCKER_ISOLATED = true
-ci-full e2e-stale: export SLIPWAY_FROM ?= source
+ci-full release-check e2e-stale: export SLIPWAY_DOCKER_ISOLATED = true
+ci-full release-check e2e-stale: export SLIPWAY_FROM ?= source
 ci-full: checks ## run the full tier on the last commit; continues after a failure or an interruption
 	@bin/checks full
+release-check: checks ## run the full tier and the required shards on the last commit; continues in the same way
+	@bin/checks release
 e2e-stale: checks ## run the shard or step of the full tier that has waited longest, on the last commit
 	@bin/checks stale
 e2e-long: checks ## run the long tests, or those of SHARD=name; continues after a failure or an interruption
@@ -246,7 +248,7 @@ bench-move: binaries ## measure a move of N clusters to a second management clus
 	$(BENCH) -clusters $(or $(N),100)
 bench-volumes: RUN = TestVolumeSpeed
 bench-volumes: e2e ## measure the move of a volume against rsync over SSH
-bench-encryption: RUN = TestRented/speed
+bench-encryption: RUN = TestEncryptionSpeed
 bench-encryption: e2e ## measure the encrypted Pod network against a WireGuard link made by hand
 bench-freeze: RUN = TestFreezeSpeed
 bench-freeze: e2e ## measure the pause of PostgreSQL in a frozen backup
@@ -256,7 +258,7 @@ bench-page: build $(WEB) ## measure the page with N clusters
 # .cache/homes has the management clusters of CI and of killed tests, whose hosts are containers too. .cache/clone is left by a killed ci-full.
 clean: ## remove the clusters, the management cluster, its data and bin/
 	@if [ -e .cache/clone.lock ] && command -v flock >/dev/null && ! flock -n .cache/clone.lock true; then
-		echo "make ci-full or make e2e-stale is running in this checkout; stop it first." >&2; exit 1
+		echo "make ci-full, release-check or e2e-stale is running in this checkout; stop it first." >&2; exit 1
 	fi
 	reset() {
 		[ -e "$$1/settings.json" ] || return 0

@@ -56,15 +56,17 @@ full:
 
 # A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e, and specs those of
 # test/upstream/specs. Another step lists its tests as "folder name", and fails unless they have run.
+#
+# The features that the README names rest on the required shards, which make release-check runs after the full tier.
+# The others are further cases, searches for defects, and the suites of other projects.
 shards:
 - name: stories
   prepare: make images
-  steps:
-  - {name: survival, run: make e2e RUN=TestSurvival, tests: [test/e2e TestSurvival/killed_while_scaling]}
-  - {name: talk, run: make e2e RUN=TestTalk, tests: [test/e2e TestTalk/restore]}
-  - name: manifests
-    run: make e2e RUN=TestManifests
-    tests: [test/e2e TestManifests/errors_of_objects/template_deleted, test/e2e TestManifests/deletion_during_the_creation/during_kubeadm_join]
+  e2e:
+  - TestSurvival/killed_while_scaling
+  - TestTalk/restore
+  - TestManifests/errors_of_objects/template_deleted
+  - TestManifests/deletion_during_the_creation/during_kubeadm_join
 - name: servers
   prepare: make images
   steps:
@@ -83,25 +85,26 @@ shards:
     - cmd/slipway TestRestoreNamesFlagsAndBundles
     - test/integration TestHundredHostsJoinInParallel
 - name: upgrade
+  required: true
   prepare: make images from-images
-  e2e: [TestUpgrade, TestUpgradeClass, TestUpgradeCommand]
+  e2e: [TestUpgrade, TestUpgradeClass]
   steps:
   - {name: unknown minor, run: make e2e RUN=TestUnknownMinor, tests: [test/e2e TestUnknownMinor]}
   - name: older kubeadm
     run: make test-servers PACKAGES=./internal/model/bootstrap VERSION=$(make from-version)
     tests: [internal/model/bootstrap TestKubeadmAccepts/init-v1beta3, internal/model/bootstrap TestKubeadmAccepts/join-v1beta3]
-- name: rollouts
-  prepare: make images
-  e2e: [TestRestartRollout, TestRotateAuthorities, TestLoseTwoOfFive]
 - name: faults
+  required: true
   prepare: make images from-images
-  e2e: [TestFaultsDuringRollouts]
+  e2e: [TestFaultsDuringRollouts, TestRotateAuthorities]
 - name: kills
+  required: true
   prepare: make images
-  e2e: [TestKill, TestMoveFaults]
+  e2e: [TestKill, TestMoveFaults, TestLoseTwoOfFive]
   steps:
   - {name: sharing, run: make test-sharing, tests: [cmd/slipway TestProcessesShareClusters]}
 - name: recovery
+  required: true
   prepare: make images from-images && hack/prerequisites s3
   e2e: [TestLostQuorum, TestSnapshotRestore, TestEtcdCare]
   steps:
@@ -109,11 +112,12 @@ shards:
     run: SLIPWAY_TEST_LARGE_SNAPSHOT=1 make test-servers PACKAGES='-run TestEtcdSnapshotMemory ./internal/engine/workload'
     tests: [internal/engine/workload TestEtcdSnapshotMemory]
 - name: in-place
+  required: true
   prepare: make images from-images
   e2e: [TestInPlaceSingle, TestInPlaceFaults]
 - name: tools
   prepare: make images
-  e2e: [TestCloudInit, TestDevKinds, TestKindNodeImage, TestClusterctl, TestClusterctlMove, TestOtherManagementCluster]
+  e2e: [TestCloudInit, TestDevKinds, TestKindNodeImage]
   steps:
   - name: images and registries
     run: hack/prerequisites tests && SLIPWAY_TEST_NODE=1 make test PACKAGES=./internal/operations/addons/delivering
@@ -122,30 +126,32 @@ shards:
   prepare: make images from-images
   e2e: [TestHostsLife, TestHostsInPlace]
 - name: hosts-care
+  required: true
   prepare: make images
   e2e: [TestHostsCare]
 - name: hosts-faults
+  required: true
   prepare: make images && hack/prerequisites s3
   e2e: [TestHostsFaults, TestHostsLostQuorum]
 - name: rented
+  required: true
   markdown: true
   prepare: make images from-images && hack/prerequisites traefik
   e2e: [TestRented]
-- {name: rented-life, prepare: make images, e2e: [TestRentedControlPlanes]}
+- {name: rented-life, required: true, prepare: make images, e2e: [TestRentedControlPlanes]}
 - name: total-loss
+  required: true
   markdown: true
   prepare: make images
   e2e: [TestTotalLossSameAddresses, TestTotalLossOtherAddresses]
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
-- {name: volumes, prepare: make images from-images, e2e: [TestVolumeRollouts, TestVolumeRestores]}
+- {name: volumes, required: true, prepare: make images from-images, e2e: [TestVolumeRollouts, TestVolumeRestores]}
 - {name: volume-faults, prepare: make images && hack/prerequisites s3, e2e: [TestVolumeFaults]}
 - {name: volume-stops, prepare: make images, e2e: [TestVolumeStops]}
 - {name: neglect, prepare: make images, e2e: [TestNeglectedCluster]}
-- {name: volume-freeze, prepare: make images, e2e: [TestVolumeFreeze]}
-- {name: freeze-speed, prepare: make images, e2e: [TestFreezeSpeed]}
-- {name: volume-speed, prepare: make images, e2e: [TestVolumeSpeed]}
+- {name: volume-freeze, required: true, prepare: make images, e2e: [TestVolumeFreeze]}
 - name: soak
   prepare: make images
   steps:
@@ -158,25 +164,34 @@ shards:
   - name: operations
     run: make soak CREATE=flags STEPS='upgrade worker certificate-name power@first no-network settings no-load-balancer worker'
     tests: [test/e2e TestSoak]
-# These seeds together draw every row of the soak, which TestSeedsOfShardsDrawEveryRow checks.
+# These shards together run every row of the soak, which TestSeedsOfShardsDrawEveryRow checks.
 - {name: soak-1, prepare: make images, steps: [{name: seed, run: make soak SEED=1, tests: [test/e2e TestSoak]}]}
-- {name: soak-2, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=2, tests: [test/e2e TestSoak]}]}
+- {name: soak-2, required: true, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=2, tests: [test/e2e TestSoak]}]}
 - {name: soak-3, prepare: make images, steps: [{name: seed, run: make soak SEED=3, tests: [test/e2e TestSoak]}]}
-- {name: soak-4, prepare: make images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
+- {name: soak-4, required: true, prepare: make images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
 - {name: soak-5, prepare: make images, steps: [{name: seed, run: make soak SEED=5, tests: [test/e2e TestSoak]}]}
 - {name: soak-6, prepare: make images, steps: [{name: seed, run: make soak SEED=6, tests: [test/e2e TestSoak]}]}
-- {name: soak-94, prepare: make images, steps: [{name: seed, run: make soak SEED=94 STEPS=new, tests: [test/e2e TestSoak]}]}
-- {name: soak-109, prepare: make images, steps: [{name: seed, run: make soak SEED=109 STEPS=new, tests: [test/e2e TestSoak]}]}
-- {name: soak-110, prepare: make images, steps: [{name: seed, run: make soak SEED=110 STEPS=new, tests: [test/e2e TestSoak]}]}
-- {name: soak-123, prepare: make images, steps: [{name: seed, run: make soak SEED=123 STEPS=new, tests: [test/e2e TestSoak]}]}
+- name: soak-volumes
+  required: true
+  prepare: make images
+  steps:
+  - name: interruptions
+    run: >-
+      make soak SEED=94 STEPS='kill-agent-during@freeze-Frozen down-during@move-Held volume-drill volume-folder power-during@restore-Copying
+      loss-during@stop-Finishing kill-during@move-Held volume-freeze settings-pruned'
+    tests: [test/e2e TestSoak]
 - {name: soak-228, prepare: make images, steps: [{name: seed, run: make soak SEED=228, tests: [test/e2e TestSoak]}]}
 - {name: soak-234, prepare: make images, steps: [{name: seed, run: make soak SEED=234, tests: [test/e2e TestSoak]}]}
-- {name: class-versions, prepare: make images, e2e: [TestClassVersions]}
-- {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
+- name: git
+  required: true
+  markdown: true
+  prepare: make images from-images && hack/prerequisites traefik
+  e2e: [TestFromGit, TestClassVersions]
 - name: charts
   prepare: make images && hack/prerequisites tests
   e2e: [TestCharts]
 - name: manual
+  required: true
   markdown: true
   prepare: make images from-images && hack/prerequisites prometheus
   e2e: [TestTutorial, TestProductionPath]
@@ -190,6 +205,7 @@ shards:
   prepare: make images from-images
   e2e: [TestPivot]
 - name: pivot-hosts
+  required: true
   prepare: make images from-images
   e2e: [TestPivotOnHosts]
 - name: pivot-in-place
@@ -200,16 +216,17 @@ shards:
   steps:
   - {name: engines, run: make test-engines, tests: [test/e2e TestHostUsers]}
 - name: aws
+  required: true
+  markdown: true
   prepare: make images from-images
-  steps:
-  - {name: aws, run: make e2e-aws, tests: [test/e2e TestAWS]}
-- name: providers
-  prepare: make binaries
   e2e: [TestProviderImages]
   steps:
+  - {name: aws, run: make e2e-aws, tests: [test/e2e TestAWS]}
   - {name: flavors, run: make test PACKAGES=./test/upstream/clusterctl, tests: [test/upstream/clusterctl TestFlavors]}
 - name: upstream
-  prepare: make binaries
+  required: true
+  prepare: make images
+  e2e: [TestClusterctl, TestClusterctlMove, TestOtherManagementCluster]
   steps:
   - {name: flux, run: make e2e-flux, tests: [test/upstream/flux TestFlux]}
   - {name: adopt, run: make e2e-adopt, tests: [test/upstream/adopt TestAdoptAndReturn]}
@@ -248,6 +265,7 @@ shards:
   steps:
   - {name: package, run: make test-vm RUN=TestStockDebian, tests: [test/vm TestStockDebian]}
 - name: vm-host
+  required: true
   prepare: make binaries
   steps:
   - {name: host, run: make test-vm RUN=TestHost, tests: [test/vm TestHost]}
@@ -255,6 +273,7 @@ shards:
   steps:
   - {name: module, run: make test-vm RUN=TestWireGuard, tests: [test/vm TestWireGuard]}
 - name: packages
+  required: true
   prepare: make images dist
   steps:
   - {name: same checksums, run: make test-dist}
@@ -263,6 +282,8 @@ shards:
   prepare: make images dist ARCH=arm64
   steps:
   - {name: package, run: make test-arm64, tests: [test/arm64 TestProgramsStart, test/arm64 TestBundleWithoutGo]}
+- {name: simulation, required: true, run: make sim SEEDS=100}
+# These search 1,000 seeds of each kind.
 - name: sim
   steps:
   - {name: main, run: make sim KIND=main}
@@ -310,6 +331,7 @@ shards:
 # Tests by their name, and skipped tests whose message contains a reason, if the command succeeds.
 excused:
 - {test: test/upstream/adopt TestFleet} # a benchmark: make bench-scale BASE=COMMIT UPSTREAM=1
+- {reason: 'a benchmark: run make bench-'}
 - {reason: SeaweedFS, if: '! command -v micromamba'}
 - {reason: groff is not installed}
 - {reason: systemd-analyze is not installed}

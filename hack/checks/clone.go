@@ -60,7 +60,7 @@ func lock(path string) (unlock func(), err error) {
 		return nil, err
 	}
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("make ci-full or make e2e-stale already runs in this checkout; wait for its end (%w)", err), file.Close())
+		return nil, errors.Join(fmt.Errorf("make ci-full, release-check or e2e-stale already runs in this checkout; wait for its end (%w)", err), file.Close())
 	}
 	// Closing alone would leave the lock to a child that has just been forked.
 	return func() { _, _ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close() }, nil

@@ -10,10 +10,14 @@ import (
 	"strings"
 )
 
-// runFull runs the full tier on the last commit. When all its steps have passed, it looks for tests that ran nowhere.
-func (r runner) runFull(ctx context.Context, l *list) error {
+// runFull runs the full tier on the last commit, and for a release also the required shards. When all have passed, it looks for tests that ran nowhere.
+func (r runner) runFull(ctx context.Context, l *list, release bool) error {
 	return r.inClone(ctx, l.Cleanup, func(r runner, l *list) (*report, error) {
-		done, err := r.runShards(ctx, l, l.Full)
+		shards := l.Full
+		if release {
+			shards = l.release()
+		}
+		done, err := r.runShards(ctx, l, shards)
 		if err == nil && done.complete {
 			done.outcomes = append(done.outcomes, r.findUnaccounted(l, done.results))
 		}

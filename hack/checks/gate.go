@@ -47,7 +47,7 @@ func (r runner) runGate(ctx context.Context, l *list) error {
 	printResultLines(r.out, outcomes)
 	printTimes(r.out, outcomes)
 	fmt.Fprintf(r.out, "%8.0f  %8.0f  %8s  %8s  in all\n\n", time.Since(start).Seconds(), (busyTime().all - busy.all).Seconds(), "", "")
-	passes.printAge(r.out)
+	passes.only(l.release()).printAge(r.out)
 	if err := r.printFailures(outcomes); err != nil {
 		return err
 	}

@@ -33,6 +33,8 @@ type shard struct {
 	// Run is the only step of a shard.
 	Run  string
 	Slot bool
+	// Required is true if a release needs the shard's pass.
+	Required bool
 	// Markdown is true if the shard tests pages.
 	Markdown   bool
 	Steps      []step
@@ -106,6 +108,11 @@ func (s shard) nameOf(step step) string { return strings.TrimSuffix(s.Name+"/"+s
 
 // all returns the shards, and then the steps of the full tier, which run as shards do.
 func (l *list) all() []shard { return slices.Concat(l.Shards, l.Full) }
+
+// release returns the steps of the full tier, and then the required shards.
+func (l *list) release() []shard {
+	return slices.Concat(l.Full, slices.DeleteFunc(slices.Clone(l.Shards), func(s shard) bool { return !s.Required }))
+}
 
 func namesOf(shards []shard) (names []string) {
 	for _, s := range shards {

@@ -4,14 +4,15 @@
 //
 //	checks gate             runs the steps of the gate and one rotating step of the full tier
 //	checks full             runs the full tier on the last commit, and fails for a test that neither it nor a shard runs
+//	checks release          runs the full tier and the required shards in the same way
 //	checks shards [NAME...] runs shards in the checkout
 //	checks stale            runs the shard or step of the full tier that has waited longest, on the last commit
-//	checks table            gives test/passed.txt the rows of the list
+//	checks table [-check]   gives test/passed.txt the rows of the list, and docs/tested.md their verdicts
 //	checks list             prints the names of the shards as JSON
 //	checks test ARGUMENT... runs go test, lists the skipped tests, and records the results for the other commands
 //	checks count [-skipped] prints the counts of several runs of checks test, after their skipped tests
 //
-// The commands full, shards and stale skip the steps that have passed with the same files, and record passes in test/passed.txt.
+// The commands full, release, shards and stale skip the steps that have passed with the same files, and record passes in both files.
 package main
 
 import (
@@ -69,16 +70,19 @@ func (r runner) run(ctx context.Context, command string, arguments []string) err
 	switch command {
 	case "gate":
 		return r.runGate(ctx, l)
-	case "full":
-		return r.runFull(ctx, l)
+	case "full", "release":
+		return r.runFull(ctx, l, command == "release")
 	case "shards":
 		return r.runNamed(ctx, l, arguments)
 	case "stale":
 		return r.runStale(ctx, l)
 	case "table":
+		if slices.Contains(arguments, "-check") {
+			return r.checkTable(l)
+		}
 		return r.updateTable(l)
 	case "list":
 		return json.NewEncoder(r.out).Encode(namesOf(l.Shards))
 	}
-	return errors.New("give one of: gate, full, shards, stale, table, list, test, count")
+	return errors.New("give one of: gate, full, release, shards, stale, table, list, test, count")
 }

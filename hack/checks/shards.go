@@ -84,6 +84,7 @@ func (r runner) runShards(ctx context.Context, l *list, shards []shard) (*report
 		return nil, err
 	}
 	done := &report{complete: true, rows: "SHARD\tRESULT\tSTEPS\tFROM EARLIER RUNS\tMINUTES\n"}
+	var seconds float64
 	for _, s := range shards {
 		earlier := len(p.passesOf(s))
 		outcomes, err := r.runShard(ctx, s, p)
@@ -92,6 +93,7 @@ func (r runner) runShards(ctx context.Context, l *list, shards []shard) (*report
 		}
 		passes := p.passesOf(s)
 		sum := sumOf(passes)
+		seconds += sum.Seconds
 		done.outcomes, done.results = append(done.outcomes, outcomes...), append(done.results, sum.Results...)
 		done.rows += fmt.Sprintf("%s\t%s\t%d/%d\t%d\t%.1f\n", s.Name, s.verdict(len(passes), outcomes), len(passes), len(s.Steps), earlier, sum.Seconds/60)
 		if len(passes) < len(s.Steps) {
@@ -104,6 +106,9 @@ func (r runner) runShards(ctx context.Context, l *list, shards []shard) (*report
 		} else if err := r.updateTable(l, row{s.Name, commit, sum.Ended, sum.Seconds / 60}); err != nil {
 			return nil, err
 		}
+	}
+	if done.complete && len(shards) > 1 {
+		done.rows += fmt.Sprintf("in all\t\t\t\t%.1f\n", seconds/60)
 	}
 	done.repeated = done.complete && len(done.outcomes) == 0
 	return done, nil
@@ -162,7 +167,7 @@ func (r runner) printReport(done *report) error {
 	if done.unrecorded {
 		fmt.Fprintf(r.out, "%s is unchanged, because no commit has the tested files. Commit them as they were, and repeat this command.\n", tableFile)
 	} else if changed, _ := git(r.checkout, "status", "--porcelain", "--", tableFile); changed != "" {
-		fmt.Fprintf(r.out, "%s has new passes; commit it.\n", tableFile)
+		fmt.Fprintf(r.out, "%s has new passes; commit it with %s.\n", tableFile, pageFile)
 	}
 	switch {
 	case !done.complete:

@@ -66,7 +66,7 @@ func (r runner) readTable(l *list) (table, error) {
 	return t, nil
 }
 
-// updateTable writes the rows of the list, with these new ones.
+// updateTable writes the rows of the list, with these new ones, and their verdicts.
 func (r runner) updateTable(l *list, passed ...row) error {
 	t, err := r.readTable(l)
 	if err != nil {
@@ -77,7 +77,30 @@ func (r runner) updateTable(l *list, passed ...row) error {
 			t[at] = newer
 		}
 	}
-	return files.Replace(filepath.Join(r.checkout, tableFile), t.format(), 0o644)
+	if err := files.Replace(filepath.Join(r.checkout, tableFile), t.format(), 0o644); err != nil {
+		return err
+	}
+	present, wanted, err := r.readPage(l, t)
+	if err != nil || present == wanted {
+		return err
+	}
+	return files.Replace(filepath.Join(r.checkout, pageFile), []byte(wanted), 0o644)
+}
+
+// checkTable fails if updateTable would change a file.
+func (r runner) checkTable(l *list) error {
+	t, err := r.readTable(l)
+	if err != nil {
+		return err
+	}
+	present, wanted, err := r.readPage(l, t)
+	if err != nil {
+		return err
+	}
+	if rows, _ := os.ReadFile(filepath.Join(r.checkout, tableFile)); present != wanted || !bytes.Equal(rows, t.format()) {
+		return fmt.Errorf("%s or %s is outdated; run make gen", tableFile, pageFile)
+	}
+	return nil
 }
 
 // format has fixed widths, so that a pass changes one line.
@@ -99,12 +122,25 @@ func (t table) stalest() row {
 	return slices.MinFunc(t, func(a, b row) int { return a.ended.Compare(b.ended) })
 }
 
-func (t table) printAge(out io.Writer) {
-	if len(t) == 0 {
-		return
+// only returns the rows of some shards.
+func (t table) only(shards []shard) table {
+	return slices.DeleteFunc(slices.Clone(t), func(r row) bool { return !slices.Contains(namesOf(shards), r.name) })
+}
+
+// unpassed returns the names of the rows that have never passed.
+func (t table) unpassed() (names []string) {
+	for _, r := range t {
+		if r.commit == "" {
+			names = append(names, r.name)
+		}
 	}
-	missing := slices.DeleteFunc(slices.Clone(t), func(r row) bool { return r.commit != "" })
-	fmt.Fprintf(out, "%d of %d shards and steps of the full tier have never passed; make e2e-stale runs %s next.\n", len(missing), len(t), t.stalest())
+	return names
+}
+
+func (t table) printAge(out io.Writer) {
+	if len(t) > 0 {
+		fmt.Fprintf(out, "%d of the %d parts of make release-check have never passed; %s has waited longest.\n", len(t.unpassed()), len(t), t.stalest())
+	}
 }
 
 func (r row) String() string {

@@ -56,15 +56,15 @@ shards:
 
 func TestStaleRunsWhatHasWaitedLongest(t *testing.T) {
 	c := newCheckout(t, `
-shards: [{name: recent, run: 'true'}, {name: old, run: 'true'}]
+shards: [{name: recent, run: 'true'}, {name: old, required: true, run: 'true'}]
 full: [{name: new, run: 'test ! -e draft.go'}]`)
 	c.write(tableFile, "recent 222 2001-01-02T00:00:00Z 1\nold 111 2001-01-01T00:00:00Z 1\nremoved 000 2000-01-01T00:00:00Z 1\n")
 	commit := c.commit()
 	c.write("draft.go", "package unfinished")
-	c.expect("gate", true, "1 of 3 shards and steps of the full tier have never passed; make e2e-stale runs new next")
+	c.expect("gate", true, "1 of the 2 parts of make release-check have never passed; new has waited longest")
 	c.expect("stale", true, "new passed 1/1 0")
 	c.expectRows("recent 222 old 111 new " + commit)
-	c.expect("gate", true, "0 of 3", "runs old (last passed on 111, 2001-01-01) next")
+	c.expect("gate", true, "0 of the 2", "old (last passed on 111, 2001-01-01) has waited")
 	c.expect("stale", true, "old passed 1/1 0")
 	c.expectRows("recent 222 old " + commit + " new " + commit)
 }
@@ -114,6 +114,25 @@ cleanup: {name: clean, run: 'echo >>MARKS/cleaned'}`, "MARKS", marks)+excuseBoth
 	if text, _ := os.ReadFile(filepath.Join(marks, "cleaned")); len(text) != 3 {
 		t.Errorf("%d cleanups; want one after each run, and one for the killed run", len(text))
 	}
+}
+
+func TestReleaseRunsOnlyRequiredShardsAndResumes(t *testing.T) {
+	marks := t.TempDir()
+	c := newCheckout(t, strings.ReplaceAll(`
+full: [{name: tier, markdown: true, run: 'test ! -e MARKS/tier; touch MARKS/tier'}]
+shards:
+- {name: search, run: 'false'}
+- {name: cut, required: true, run: 'test -e MARKS/cut && exit; touch MARKS/cut; echo interrupt; exec sleep 600'}`, "MARKS", marks)+excuseBoth)
+	c.write(pageFile, featuresHead+"| a | `tier` |\n| b | `cut` |\n")
+	commit := c.commit()
+	c.expect("release", false, "tier passed 1/1 0", "cut interrupted 0/1", "The same command continues")
+	c.expectRows("search never cut never tier " + commit)
+
+	// The commit of a pass and its verdict repeats no test, not even one of the pages.
+	second := c.commit()
+	c.expect("release", true, "tier passed 1/1 1", "cut passed 1/1 0", "in all 0.0")
+	c.expectRows("search never cut " + second + " tier " + commit)
+	c.expect("table -check", true, "")
 }
 
 func TestSlotRotatesButNotForARetry(t *testing.T) {

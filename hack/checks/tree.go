@@ -102,7 +102,7 @@ func (t *tree) folder(importPath string) string {
 
 // commit returns the last commit, or nothing if the files that hash covers differ from it.
 func (t *tree) commit(markdown bool) string {
-	arguments := []string{"status", "--porcelain", "--untracked-files=all", "--", ".", ":!" + tableFile}
+	arguments := []string{"status", "--porcelain", "--untracked-files=all", "--", ".", ":!" + tableFile, ":!" + pageFile}
 	if !markdown {
 		arguments = append(arguments, ":!*.md")
 	}
@@ -121,7 +121,7 @@ func (t *tree) hash(markdown bool) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if text == nil || !markdown && strings.HasSuffix(file, ".md") || file == tableFile {
+		if text == nil || !markdown && strings.HasSuffix(file, ".md") || file == tableFile || file == pageFile {
 			continue
 		}
 		// The order of the files changes with git add.

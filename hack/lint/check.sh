@@ -99,6 +99,7 @@ check_generated() {
 	[ $code = 0 ] || echo "generated files are stale or were edited manually (run make gen)"
 	hack/update-versions --check || code=1
 	go run ./hack/reference -check || code=1
+	go run ./hack/checks table -check || code=1
 	return $code
 }
 
