@@ -47,7 +47,7 @@ func (linux) run(input io.Reader, program string, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
 	defer cancel()
 	command := exec.CommandContext(ctx, node.LookPath(undo.Tree{}, searchPath, program), args...)
-	command.Stdin, command.Env, command.WaitDelay = input, append(os.Environ(), "PATH="+searchPath, "LC_ALL=C"), time.Second
+	command.Stdin, command.Env, command.WaitDelay = input, append(os.Environ(), "PATH="+searchPath, node.PlainLocale), time.Second
 	output, err := command.CombinedOutput()
 	if err != nil {
 		words := strings.Join(strings.Fields(string(output)), " ")

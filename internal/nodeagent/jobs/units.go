@@ -5,6 +5,8 @@ package jobs
 import (
 	"fmt"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
 )
 
 const (
@@ -31,8 +33,9 @@ const (
 	kubeletPath = toolsFolder + "/kubelet:" + unitPath
 )
 
-// unitEnd completes the section Service.
-const unitEnd = `Restart=always
+// unitEnd completes the section Service. The kubelet and containerd read the messages of the host's programs, such as umount.
+const unitEnd = `Environment=` + node.PlainLocale + `
+Restart=always
 
 [Install]
 WantedBy=multi-user.target

@@ -25,6 +25,8 @@ func TestUpdateBringsToolsAndConfiguration(t *testing.T) {
 		{unitFolder + "/" + containerdUnit, ":/bin:/opt/slipway-host/tools/containerd\n"},
 		{unitFolder + "/" + containerdUnit, " dbus.service\n"},
 		{unitFolder + "/" + kubeletUnit, "PATH=/opt/slipway-host/tools/kubelet:"},
+		{unitFolder + "/" + containerdUnit, "\nEnvironment=LC_ALL=C\n"},
+		{unitFolder + "/" + kubeletUnit, "\nEnvironment=LC_ALL=C\n"},
 		{"/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml"},
 		{"/etc/systemd/networkd.conf.d/10-slipway.conf", "ManageForeignRoutes=no"},
 	} {

@@ -21,6 +21,10 @@ import (
 // SearchPath is the PATH of units and of the programs that the agent runs. That of sudo may lack folders.
 const SearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
+// PlainLocale is in the environment of the programs that the agent and its units run. With the system's locale, flock would want a
+// decimal comma, and messages would be translated. Only the commands of users keep that locale.
+const PlainLocale = "LC_ALL=C"
+
 // ErrKilled reports a program that a signal from outside has ended, as at a shutdown. Its work can be repeated.
 var ErrKilled = errors.New("it was killed")
 
@@ -39,7 +43,7 @@ type Linux struct{}
 // Exec implements System.
 func (Linux) Exec(ctx context.Context, env []string, argv ...string) (string, error) {
 	command := exec.CommandContext(ctx, LookPath(undo.Tree{}, SearchPath, argv[0]), argv[1:]...)
-	command.Env = slices.Concat(os.Environ(), []string{"PATH=" + SearchPath, "LC_ALL=C", "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true"}, env)
+	command.Env = slices.Concat(os.Environ(), []string{"PATH=" + SearchPath, PlainLocale, "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true"}, env)
 	command.WaitDelay, command.SysProcAttr = time.Second, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	// The signal comes at the end of the thread, which must not pass to a sandbox meanwhile.
 	runtime.LockOSThread()

@@ -29,12 +29,13 @@ const (
 
 var errThawed = errors.New("another program has thawed a Pod during the pause; try again, or choose the consistency Stop or Commands")
 
-// detach runs a command as a unit of systemd, which outlasts the agent and its session.
+// detach runs a command as a unit of systemd, which outlasts the agent and its session. A unit gets nothing of the agent's environment.
 func (s *session) detach(purpose string, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	unit := "--unit=slipway-" + purpose + "-" + strings.ToLower(rand.Text()[:10])
-	_, err := node.Linux{}.Exec(ctx, nil, append([]string{s.program("systemd-run"), "--quiet", "--collect", "--service-type=exec", unit}, args...)...)
+	start := []string{s.program("systemd-run"), "--quiet", "--collect", "--service-type=exec", "--setenv=" + node.PlainLocale, unit}
+	_, err := node.Linux{}.Exec(ctx, nil, append(start, args...)...)
 	if err != nil {
 		return fmt.Errorf("start the unit for the %s: %w; check systemd, or choose the consistency Stop or Commands", purpose, err)
 	}

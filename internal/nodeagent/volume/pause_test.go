@@ -4,6 +4,7 @@ package volume
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +12,23 @@ import (
 	"testing"
 	"time"
 )
+
+// germanSystemd runs a unit to its end. As with systemd, it gets the system's locale and none of the caller's variables.
+const germanSystemd = `#!/bin/sh
+for word; do case $word in --setenv=*) added="$added ${word#*=}"; shift ;; --*) shift ;; *) break ;; esac; done
+exec env -i PATH="$PATH" LANG=de_DE.UTF-8 LC_NUMERIC=de_DE.UTF-8 $added "$@"
+`
+
+// In German, flock refuses the decimal point of its timeout, and the unit would thaw at once. TestHost of test/vm has the real programs.
+func TestUnitsIgnoreTheLocaleOfTheSystem(t *testing.T) {
+	s := &session{root: t.TempDir()}
+	if err := errors.Join(os.Mkdir(s.root+"/bin", 0o700), os.WriteFile(s.root+"/bin/systemd-run", []byte(germanSystemd), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.detach("thaw", shell, "-c", `numbers=${LC_ALL:-$LC_NUMERIC}; echo "it reads numbers as in $numbers" >&2; [ "$numbers" = C ]`); err != nil {
+		t.Error(err)
+	}
+}
 
 // TestFreezeDuringVfork repeats pauses of a shell that starts programs without end. Some requests meet a vfork.
 func TestFreezeDuringVfork(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 
 // emptyDisksScript defines a function that prints a flag of kubeadm for each folder that contains only lost+found. kubeadm refuses such a
 // disk for etcd. Only the node can distinguish it from one with old data, and only after the user's commands, which may mount it. A join does not
-// name etcd's folder, so all disks count.
+// name etcd's folder, so all disks count. The bootstrap has the system's locale, in which a range can mean other letters.
 const emptyDisksScript = `slipway_empty_disks() {
-  for slipway_disk in /var/lib/etcd $(sed -n 's,^[^ ]* \([A-Za-z0-9/._-]*\) ext[234] .*,\1,p' /proc/self/mounts); do
+  for slipway_disk in /var/lib/etcd $(LC_ALL=C sed -n 's,^[^ ]* \([A-Za-z0-9/._-]*\) ext[234] .*,\1,p' /proc/self/mounts); do
     [ "$(ls -A "$slipway_disk/" 2>/dev/null)" != lost+found ] ||
       echo "` + ignoreFlag + `DirAvailable-$slipway_disk,DirAvailable-$slipway_disk/" | tr / -
   done

@@ -145,7 +145,7 @@ slipway_check "$?"
 fi
 : > /var/lib/slipway/bootstrap/last
 slipway_empty_disks() {
-  for slipway_disk in /var/lib/etcd $(sed -n 's,^[^ ]* \([A-Za-z0-9/._-]*\) ext[234] .*,\1,p' /proc/self/mounts); do
+  for slipway_disk in /var/lib/etcd $(LC_ALL=C sed -n 's,^[^ ]* \([A-Za-z0-9/._-]*\) ext[234] .*,\1,p' /proc/self/mounts); do
     [ "$(ls -A "$slipway_disk/" 2>/dev/null)" != lost+found ] ||
       echo "--ignore-preflight-errors=DirAvailable-$slipway_disk,DirAvailable-$slipway_disk/" | tr / -
   done
