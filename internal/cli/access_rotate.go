@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/access/rotating"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/management/pivot"
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -92,6 +93,9 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	for _, note := range rotating.ManualTasks(tree) {
 		p.println("%s", note)
 	}
+	if own, _ := pivot.FindOwn(ctx, m.client); own.Key == key { // only administrators may read that, and only they can renew the kubeconfig
+		p.println("%s", ownKubeconfigWarning(key))
+	}
 	t.noteWindow(ctx, m, key)
 	if t.windowNotice != "" {
 		t.printNote("the rotation does not wait if a CA expires within 30 days")
@@ -116,6 +120,13 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	}
 	p.println("Cluster %s has new CAs after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
 	return nil
+}
+
+// ownKubeconfigWarning is for a cluster that manages itself, whose new kubeconfig can be read only with one that still works.
+func ownKubeconfigWarning(key client.ObjectKey) string {
+	renew := shell.Command("slipway get kubeconfig %s%s --output-file FILE", key.Name, operations.NamespaceFlag(key.Namespace))
+	return fmt.Sprintf("Warning: Cluster %s manages itself, so step 3 also locks out the kubeconfig of this command, and ends its --wait. "+
+		"Replace that file in step 1 or 2 with: %s\nIf you miss that, use /etc/kubernetes/admin.conf of a new control plane.", key, renew)
 }
 
 func rotationRows(tree clustertree.Tree) [][]string {
