@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -43,6 +44,10 @@ func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clus
 	d.mounted = d.findMount(template)
 	if d.mounted != "" && (d.Update || d.lacksSocket(tree) == "") {
 		return tree, nil
+	}
+	if class := builtin.ClassOf(tree.Cluster); class != "" && d.mounted == "" { // its patch replaces the whole spec of the template
+		return tree, fmt.Errorf("the control planes need the engine's socket, which the built-in class %s cannot mount; pivot into a cluster on hosts, "+
+			"or into one without a class: slipway create cluster NAME --control-planes 3", class)
 	}
 	if err := checkReplaceable(tree); err != nil {
 		return tree, fmt.Errorf("the control planes need the engine's socket, which only new machines can get, but %w", err)

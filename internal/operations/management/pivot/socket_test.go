@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -29,21 +30,24 @@ func TestRolloutMustBePossible(t *testing.T) {
 		}
 		return object
 	}
-	for annotation, want := range map[string]string{
-		"slipway.dev/update-strategy: InPlaceIfPossible": "<nil>",
-		"slipway.dev/update-strategy: InPlaceOnly":       "kubectl annotate kubeadmcontrolplane home --overwrite 'slipway.dev/update-strategy=InPlaceIfPossible'",
-		"slipway.dev/update-strategy: inplace":           "set it to Replace",
-		"cluster.x-k8s.io/paused: ''":                    "slipway rollout resume",
+	for _, test := range []struct{ annotation, class, want string }{
+		{"slipway.dev/update-strategy: InPlaceIfPossible", "", "<nil>"},
+		{"slipway.dev/update-strategy: InPlaceOnly", "", "kubectl annotate kubeadmcontrolplane home --overwrite 'slipway.dev/update-strategy=InPlaceIfPossible'"},
+		{"slipway.dev/update-strategy: inplace", "", "set it to Replace"},
+		{"cluster.x-k8s.io/paused: ''", "", "slipway rollout resume"},
+		{"", "mine", "to extraMounts of their template in ClusterClass mine"},
+		{"", builtin.Containers, "or into one without a class"},
 	} {
 		w := newWorld(t)
+		w.cluster.Spec.Topology.ClassRef.Name = test.class
 		template := parse("{apiVersion: %s, kind: %s, metadata: {namespace: default, name: t}, spec: {template: {spec: {}}}}", kind.GroupVersion(), kind.Kind)
 		w.DryRun, w.Source = true, fake.NewClientBuilder().WithScheme(runtime.NewScheme()).WithRESTMapper(mapper).WithObjects(template).Build()
 		controlPlane := parse(`{kind: KubeadmControlPlane, metadata: {name: home, annotations: {%s}},
-  spec: {machineTemplate: {spec: {infrastructureRef: {apiGroup: %s, kind: %s, name: t}}}}}`, annotation, kind.Group, kind.Kind)
+  spec: {machineTemplate: {spec: {infrastructureRef: {apiGroup: %s, kind: %s, name: t}}}}}`, test.annotation, kind.Group, kind.Kind)
 		d := &docker{anyProvider: anyProvider{Options: w.Options}}
 		_, err := d.provideSocket(t.Context(), clustertree.Tree{Cluster: w.cluster, ControlPlane: &contract.Object{Unstructured: controlPlane}})
-		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: got %v, want %q", annotation, err, want)
+		if !strings.Contains(fmt.Sprint(err), test.want) {
+			t.Errorf("%+v: got %v", test, err)
 		}
 	}
 }
