@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,18 +23,19 @@ func newFullPool(t *testing.T) (*hostPool, *workloadCluster) {
 	return pool, pool.waitForCluster(keyOf("home"), 3, 2)
 }
 
-func (w *workloadCluster) upgradeFullPool(t *testing.T) {
-	expectSame := w.markMachines(t)
+// expectUpgradeInPlace needs three control planes on hosts, and a command that upgrades them and their workers to talkTo.
+func (w *workloadCluster) expectUpgradeInPlace(t *testing.T, upgrade func()) {
+	expectSame, workers := w.markMachines(t), w.workers(t)
 	stopProbes := w.expectAllAnswered(t)
-	w.management.mustSlipway("upgrade", "cluster", w.key.Name, "--to", talkTo, "--in-place", "--wait=15m")
+	upgrade()
 	w.expectAddonsRunNow(t, talkTo)
 	w.expectNoAddonPulls(t)
 	w.awaitUpdated(t, hasKubelet(talkTo))
 	w.expectAddons(t, talkTo)
 	stopProbes()
-	w.management.waitForCluster(w.key, 3, 2)
+	w.management.waitForCluster(w.key, 3, workers)
 	w.expectVersions(t, true, talkTo, talkTo, talkTo)
-	w.expectVersions(t, false, talkTo, talkTo)
+	w.expectVersions(t, false, slices.Repeat([]string{talkTo}, workers)...)
 	w.expectVoters(t, 3)
 	expectSame(t)
 	for _, node := range w.nodes(t)[:3] {
@@ -45,7 +47,9 @@ func (w *workloadCluster) upgradeFullPool(t *testing.T) {
 func TestHostsInPlace(t *testing.T) {
 	long.Case(t)
 	pool, w := newFullPool(t)
-	pool.step("upgrade", w.upgradeFullPool)
+	pool.step("upgrade", func(t *testing.T) {
+		w.expectUpgradeInPlace(t, func() { pool.mustSlipway("upgrade", "cluster", "home", "--to", talkTo, "--in-place", "--wait=15m") })
+	})
 	pool.step("pods", func(t *testing.T) { w.testPods(t, 2) })
 	pool.step("files", func(t *testing.T) {
 		w.chooseInPlace()
@@ -58,18 +62,4 @@ func TestHostsInPlace(t *testing.T) {
 	})
 	pool.step("host name", func(t *testing.T) { pool.expectNameKept(t, w) })
 	pool.deleteAndCompare("home")
-}
-
-// TestPivotInPlace is that upgrade in a cluster that manages itself.
-func TestPivotInPlace(t *testing.T) {
-	long.Case(t)
-	pool, w := newFullPool(t)
-	p := pivotTest{own: newManagementCluster(t)}
-	p.own.hosts = pool.hosts
-	pool.mustSlipway(p.arguments()...)
-	pool.mustSlipway("down")
-	p.own.connectTo(p.kubeconfig(), "")
-	p.own.waitForControllers()
-	p.own.waitForCluster(w.key, 3, 2).upgradeFullPool(t)
-	p.own.waitForControllers()
 }

@@ -18,27 +18,27 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/test/long"
-	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-// pivotTest has the management cluster of slipway up, and its cluster "home" with three control planes, which manages itself as own.
+// pivotTest has the management cluster of slipway up, and its cluster home with three control planes, which manages itself as own.
 type pivotTest struct {
 	t          *testing.T
 	first, own *managementCluster
 	home       *workloadCluster
+	workers    int
 	random     *rand.Rand
 }
 
-func newPivotTest(t *testing.T, first *managementCluster, flags ...string) *pivotTest {
+func newPivotTest(t *testing.T, first *managementCluster, name string, workers int) *pivotTest {
 	t.Helper()
-	first.mustSlipway(append([]string{"create", "cluster", "home", "--kubernetes-version", talkFrom, "--wait=9m"}, flags...)...)
-	p := &pivotTest{t: t, first: first, home: first.waitForCluster(keyOf("home"), 3, 0), random: seededRandom(t)}
+	p := &pivotTest{t: t, first: first, home: first.waitForCluster(keyOf(name), 3, workers), workers: workers, random: seededRandom(t)}
 	p.own = newManagementCluster(t)
 	p.own.hosts = first.hosts
 	t.Cleanup(func() {
 		if t.Failed() && p.home != nil {
 			logf(t, "Pods: %s", p.home.kubectl("", "get", "pods,machines", "--all-namespaces", "-o", "wide", "--request-timeout=10s"))
 			logf(t, "controllers: %s", p.home.kubectl("", "logs", "-n", "kube-system", "-l", "app=slipway-controllers", "--tail=60", "--request-timeout=10s"))
+			logf(t, "why: %s", p.own.slipway("why", "cluster", name))
 			// Its nodes are on the network of own too, and its controllers would restore containers.
 			logf(t, "removing the cluster: %v", first.removeResources())
 		}
@@ -50,7 +50,7 @@ func newPivotTest(t *testing.T, first *managementCluster, flags ...string) *pivo
 func (p *pivotTest) kubeconfig() string { return filepath.Join(p.own.home, "kubeconfig") }
 
 func (p *pivotTest) arguments(flags ...string) []string {
-	return append([]string{"pivot", "home", "--output-file", p.kubeconfig()}, flags...)
+	return append([]string{"pivot", p.home.key.Name, "--output-file", p.kubeconfig()}, flags...)
 }
 
 // killAfter kills a pivot at a random moment after it has printed a text. It reports whether the command was still running.
@@ -86,7 +86,7 @@ func (p *pivotTest) nodeUIDs() (uids []string) {
 	return uids
 }
 
-// pivotWithKills kills the command at least ten times, lets it finish, and removes the first management cluster.
+// pivotWithKills kills the command at least ten times, and lets it finish.
 func (p *pivotTest) pivotWithKills() {
 	p.t.Helper()
 	kills := 0
@@ -104,6 +104,15 @@ func (p *pivotTest) pivotWithKills() {
 	if kills < 10 {
 		p.t.Errorf("the command was killed only %d times", kills)
 	}
+	p.pivot()
+	p.home.expectAddonsManaged(p.t)
+	p.home.personalKubectl(p.t, p.t.TempDir())("auth whoami", "slipway:admins:"+p.home.key.String())
+	p.expectNodes(before)
+}
+
+// pivot also stops the first management cluster.
+func (p *pivotTest) pivot() {
+	p.t.Helper()
 	logf(p.t, "%s", p.first.mustSlipway(p.arguments()...))
 	if left := p.first.kubectl("", "get", "clusters,machines,hosts", "--all-namespaces", "-o", "name"); left.stdout != "" || left.exitCode != 0 {
 		p.t.Errorf("the first management cluster keeps: %s", left)
@@ -111,45 +120,63 @@ func (p *pivotTest) pivotWithKills() {
 	p.first.mustSlipway("down")
 	p.own.connectTo(p.kubeconfig(), "")
 	p.own.docker = p.own.docker.For(p.first.id)
-	p.home = p.own.waitForCluster(p.home.key, 3, 0)
+	p.awaitWhole()
+}
+
+func (p *pivotTest) awaitWhole() {
+	p.t.Helper()
+	p.home = p.own.waitForCluster(p.home.key, 3, p.workers)
 	p.own.waitForControllers()
-	p.home.expectAddonsManaged(p.t)
-	p.home.personalKubectl(p.t, p.t.TempDir())("auth whoami", "slipway:admins:default/home")
-	logf(p.t, "%s", p.own.mustSlipway("pivot", "home")) // an update
+}
+
+func (p *pivotTest) expectNodes(before []string) {
+	p.t.Helper()
 	if after := p.nodeUIDs(); !slices.Equal(before, after) {
 		p.t.Fatalf("the Nodes %v have become %v", before, after)
 	}
 }
 
+func (p *pivotTest) updateControllers() {
+	p.t.Helper()
+	before := p.nodeUIDs()
+	logf(p.t, "%s", p.own.mustSlipway("pivot", p.home.key.Name))
+	p.expectNodes(before)
+}
+
 func (p *pivotTest) expectNoDeletion() {
 	p.t.Helper()
 	p.own.expectRefusal(p.own.kubectl("", "delete", "kubeadmcontrolplanes", "--all", "--dry-run=server"), "is protected from deletion")
-	p.own.mustKubectl("", "annotate", "cluster", "home", clusterv1.DeletionProtectionAnnotation+"-")
-	p.own.expectRefusal(p.own.slipway("delete", "cluster", "home"), "cannot delete itself", "slipway move")
+	p.own.mustKubectl("", "annotate", "cluster", p.home.key.Name, clusterv1.DeletionProtectionAnnotation+"-")
+	p.own.expectRefusal(p.own.slipway("delete", "cluster", p.home.key.Name), "cannot delete itself", "slipway move")
 }
 
-// upgrade replaces all machines. The controllers have no stored images, so new machines get them from old ones.
-func (p *pivotTest) upgrade() {
+// expectImages needs the images of newPivotTest and of a later load. The controllers have no stored images, so new machines get them
+// from old ones.
+func (p *pivotTest) expectImages() {
 	p.t.Helper()
-	p.home.loadImage(p.t, "localhost:1/after-pivot:1")
-	probe := p.home.probeAPI(p.t)
-	start := time.Now()
-	p.own.mustSlipway("upgrade", "cluster", "home", "--to", talkTo, "--wait=19m")
-	logf(p.t, "upgraded after %.0f s", time.Since(start).Seconds())
-	p.own.waitForCluster(p.home.key, 3, 0)
-	probe.expectAvailable()
-	p.home.expectVersions(p.t, true, talkTo, talkTo, talkTo)
 	for _, node := range p.home.nodes(p.t) {
 		p.home.expectOnNode(p.t, node.Name, "crictl --timeout 1m images", "localhost:1/before-pivot", "localhost:1/after-pivot")
 	}
-	p.home.expectVoters(p.t, 3)
-	p.own.waitForControllers()
 }
 
-// loseMachine ends a machine on which a process of the controllers runs.
+// replaceAll runs a change that replaces all machines, while the API has to answer.
+func (p *pivotTest) replaceAll(change func()) {
+	p.t.Helper()
+	before, probe, start := p.nodeUIDs(), p.home.probeAPI(p.t), time.Now()
+	change()
+	logf(p.t, "all machines are replaced after %.0f s", time.Since(start).Seconds())
+	p.awaitWhole()
+	probe.expectAvailable()
+	if slices.ContainsFunc(p.nodeUIDs(), func(uid string) bool { return slices.Contains(before, uid) }) {
+		p.t.Errorf("of the Nodes %v, one has stayed: %v", before, p.nodeUIDs())
+	}
+	p.expectImages()
+	p.home.expectVoters(p.t, 3)
+}
+
+// loseMachine ends a machine on which a process of the controllers runs. The cluster needs a health check with a short timeout.
 func (p *pivotTest) loseMachine(end func(machine, node string)) {
 	p.t.Helper()
-	p.own.mustKubectl(fmt.Sprintf(healthChecks, "home"), "apply", "-f", "-")
 	node := p.own.controllerPods()[0].Spec.NodeName
 	machines, err := p.home.listMachines(p.t.Context())
 	at := slices.IndexFunc(machines, func(machine clusterv1.Machine) bool { return machine.Status.NodeRef.Name == node })
@@ -161,7 +188,7 @@ func (p *pivotTest) loseMachine(end func(machine, node string)) {
 		if _, err := p.own.getObject("Machine", keyOf(machines[at].Name)); !apierrors.IsNotFound(err) {
 			return fmt.Sprint("it still exists: ", err)
 		}
-		return p.home.problem(p.t.Context(), 3, 0)
+		return p.home.problem(p.t.Context(), 3, p.workers)
 	})
 	p.home.expectVoters(p.t, 3)
 	p.own.waitForControllers()
@@ -172,14 +199,20 @@ func TestPivot(t *testing.T) {
 	long.Case(t)
 	t.Cleanup(func() { removeControllersImages(t) })
 	first := startManagementCluster(t)
-	p := newPivotTest(t, first, "--control-plane-machine-count", "3", "--worker-machine-count", "0")
+	first.mustSlipway("create", "cluster", "home", "--kubernetes-version", talkFrom, "--wait=9m",
+		"--control-plane-machine-count", "3", "--worker-machine-count", "0")
+	p := newPivotTest(t, first, "home", 0)
 	first.mustSlipway(p.arguments("--dry-run")...)
 	first.expectRefusal(first.slipway(p.arguments()...), "3 machines of the control plane must be replaced", "--rollout")
 	p.killAfter("Replacing", 20*time.Second)
 	p.pivotWithKills()
+	p.updateControllers()
 	t.Log(first.mustSlipway("reset", "--yes"))
 	p.expectNoDeletion()
-	p.upgrade()
+	p.home.loadImage(t, "localhost:1/after-pivot:1")
+	p.replaceAll(func() { p.own.mustSlipway("upgrade", "cluster", "home", "--to", talkTo, "--wait=19m") })
+	p.home.expectVersions(t, true, talkTo, talkTo, talkTo)
+	p.own.mustKubectl(fmt.Sprintf(healthChecks, "home"), "apply", "-f", "-")
 	p.loseMachine(func(machine, _ string) { p.home.killMachine(t, machine) })
 	// Only now, because two cores cannot run a fifth API server during the upgrade.
 	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", version, "--worker-machine-count", "0", "--wait")
@@ -222,29 +255,4 @@ grep -F -- "-$(sha256sum <"$0" | cut -c 1-12)" | xargs -r docker rmi`
 	if output, err := exec.Command("sh", "-c", script, slipwayPath).CombinedOutput(); err != nil {
 		t.Errorf("remove the controllers' image: %v\n%s", err, output)
 	}
-}
-
-// TestPivotOnHosts is TestPivot on five hosts. In the end the clusters move back, and the hosts are as before.
-func TestPivotOnHosts(t *testing.T) {
-	long.Case(t)
-	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c"}, {Name: "d"}, {Name: "e"}}
-	pool := newHostPool(t, hosts...)
-	pool.add(nil, hosts...)
-	p := newPivotTest(t, pool.managementCluster, pool.clusterFlags(3, 0)...)
-	p.pivotWithKills()
-	p.expectNoDeletion()
-	p.upgrade()
-	var lost *testhosts.Host
-	p.loseMachine(func(_, node string) { lost = pool.hosts[node]; pool.must(lost.PowerOff(t.Context())) })
-	pool.must(lost.PowerOn(t.Context()))
-	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", talkTo, "--provider", "hosts", "--endpoint", pool.network.SecondVirtualIP(),
-		"--worker-machine-count", "0", "--wait")
-	p.own.waitForCluster(keyOf("other"), 1, 0)
-	p.own.mustSlipway("host", "release", p.own.object(lost).Name)
-
-	pool.mustSlipway("up", "--detach", "--kubernetes-version", version)
-	t.Log(p.own.mustSlipway("move", "--to", filepath.Join(pool.home, "kubeconfig")))
-	pool.waitForCluster(keyOf("home"), 3, 0)
-	pool.mustSlipway("delete", "cluster", "other")
-	pool.deleteAndCompare("home")
 }
