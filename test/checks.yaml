@@ -208,9 +208,15 @@ shards:
   required: true
   prepare: make images from-images
   e2e: [TestPivotOnHosts]
-- name: pivot-in-place
-  prepare: make images from-images
-  e2e: [TestPivotInPlace]
+- name: pivot-rotation
+  required: true
+  prepare: make images
+  e2e: [TestPivotRotation]
+- name: management
+  required: true
+  markdown: true
+  prepare: make images
+  e2e: [TestManagementLife]
 - name: engines
   prepare: make images
   steps:

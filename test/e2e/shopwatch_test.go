@@ -30,7 +30,9 @@ func (s shop) watch(t *testing.T) func(*testing.T) {
 		if outage > stalledFor {
 			t.Errorf("no write has succeeded for %s", outage.Round(time.Second))
 		}
-		refused := slices.DeleteFunc(writes, func(w soakWrite) bool { return w.problem == "" || strings.Contains(strings.ToLower(w.problem), "timeout") })
+		refused := slices.DeleteFunc(writes, func(w soakWrite) bool {
+			return w.problem == "" || strings.Contains(strings.ToLower(w.problem), "timeout")
+		})
 		if len(refused) > 0 {
 			t.Errorf("%d writes were refused, the first at %s: %s", len(refused), refused[0].at.Format(time.StampMilli), refused[0].problem)
 		}
