@@ -17,6 +17,8 @@ import (
 type Options struct {
 	// Packages are installed from Debian.
 	Packages []string
+	// Locale is the system's, such as de_DE.UTF-8. It needs the package locales.
+	Locale string
 	// Tap connects the machine to this host by a tap device. Otherwise this host reaches only its SSH server.
 	Tap bool
 	// Files maps paths in the home directory of root, where commands run, to files or folders of this host.
@@ -46,7 +48,7 @@ func (m *Machine) makeDisk(options Options, network string) {
 	cache := filepath.Join(checkout, ".cache/vm")
 	m.check(os.MkdirAll(cache, 0o755))
 	m.onHost(asRoot("unshare", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child", filepath.Join(checkout, "test/vm/makedisk"),
-		m.folder, cache, m.onHost(filepath.Join(checkout, "hack/debian-mirror")), strings.Join(options.Packages, ","), network)...)
+		m.folder, cache, m.onHost(filepath.Join(checkout, "hack/debian-mirror")), strings.Join(options.Packages, ","), network, options.Locale)...)
 	m.check(os.RemoveAll(files))
 	m.check(os.RemoveAll(images))
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/slipway-project/slipway/test/manual"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"
 	"github.com/slipway-project/slipway/test/vm"
@@ -20,15 +21,16 @@ import (
 const (
 	// versionVariable contains the version of Kubernetes.
 	versionVariable   = "SLIPWAY_TEST_VM_VERSION"
-	kubectl           = "./kubectl --kubeconfig one.kubeconfig --request-timeout 1m"
 	managementKubectl = "./kubectl --kubeconfig home/kubeconfig"
+	readBootID        = "cat /proc/sys/kernel/random/boot_id"
 )
 
 // server is a machine that a management cluster on this host uses as a Host.
 type server struct {
 	*management
 	machine *vm.Machine
-	version string
+	// cluster is the one that has the Host now, and kubectl the command for it.
+	cluster, kubectl string
 }
 
 // administer makes the machine a usual server. Timers would change files, and the default timeout would make the reboot slow.
@@ -43,44 +45,37 @@ echo DefaultTimeoutStopSec=5s >>/etc/systemd/system.conf
 systemctl mask timers.target && systemctl stop '*.timer'
 systemctl start swap.swap`
 
+// TestHost takes a German server through the life of the cluster for rented servers, and then of one with a virtual IP.
 func TestHost(t *testing.T) {
 	program, version := os.Getenv(programs.SlipwayVariable), os.Getenv(versionVariable)
 	if version == "" {
 		t.Skip("runs an emulated machine: run make e2e-long SHARD=vm-host")
 	}
-	s := server{management: startManagement(t, program, version), version: version}
-	s.machine = vm.Start(t, vm.Options{Packages: []string{"nftables"}, Tap: true})
-	t.Cleanup(s.explainFailure)
+	s := &server{management: startManagement(t, program, version)}
+	s.machine = vm.Start(t, vm.Options{Packages: []string{"nftables", "locales", "util-linux-locales"}, Locale: "de_DE.UTF-8", Tap: true})
+	// The machine's clock is slow, and it must accept new certificates.
+	s.meanwhile = s.machine.SetClock
+	t.Cleanup(func() {
+		s.explainFailure()
+		s.meanwhile = func() {} // the machine ends before the management cluster
+	})
 	s.machine.Run(administer)
+	expect(t, s.machine.Run("systemd-run --quiet --wait --pipe --collect locale --keyword-name decimal_point"), `decimal_point=","`)
 	before := s.state()
-
 	s.add()
-	s.createCluster()
-	s.awaitNode()
 
-	const identities = managementKubectl + " get machines -o jsonpath='{.items[0].metadata.uid} {.items[*].metadata.name} {.items[*].metadata.deletionTimestamp}'"
-	machines := s.run(identities)
-	s.reboot()
-	s.awaitNode()
-	s.testPod("probe")
-	if s.run(identities) != machines {
-		t.Error("the reboot has replaced the Machine")
-	}
-
-	s.run("slipway delete cluster one")
-	s.await(`slipway host list | grep Available && [ -z "$(` + managementKubectl + ` get clusters -o name)" ]`)
-	if changes := before.Changes(s.state()); len(changes) > 0 {
-		t.Errorf("the host differs after the deletion:\n%s", strings.Join(changes, "\n"))
-	}
+	s.testRentedCluster()
+	s.deleteCluster(before)
+	s.testVirtualIP(version)
+	s.deleteCluster(before)
 }
 
-// await keeps the machine's slow clock right while it waits for a command, because the machine must accept new certificates.
-func (s server) await(command string) string {
+func (s *server) await(command string) string {
 	s.t.Helper()
-	return s.waitFor(patience, command, s.machine.SetClock)
+	return s.waitFor(patience, command)
 }
 
-func (s server) add() {
+func (s *server) add() {
 	s.machine.SetClock()
 	s.run("slipway host add admin@" + s.machine.Address + " --key " + s.machine.KeyFile() + " --host-key " + ssh.FingerprintSHA256(s.machine.HostKey))
 	// The clock may be some seconds behind again.
@@ -91,97 +86,122 @@ func (s server) add() {
 	}
 }
 
-func (s server) createCluster() {
-	// Under emulation, the optional add-ons would take processor time from the control plane.
+func (s *server) testRentedCluster() {
+	// The tunnel asks no name server for the name of the API.
+	s.cluster, s.kubectl = "prod", "slipway tunnel prod -- ./kubectl --request-timeout 1m"
+	s.write("prod.yaml", s.rentedFile())
+	s.run("slipway apply -f prod.yaml --yes --wait=" + patience.String())
+	s.awaitNode()
+	s.startApplication()
+	s.testRestore(s.testFrozenBackup())
+
+	rows := s.awaitRowsAfter("")
+	s.reboot()
+	if found := s.awaitStart(); !strings.HasPrefix(found, rows) {
+		s.t.Errorf("the application had written\n%s\nbefore the reboot, and has found\n%s", rows, found)
+	}
+	s.testPod()
+	s.testAddons()
+	// The values of the kubelet and of kube-proxy show that the deletion has something to undo.
+	const kernel = "cat /proc/swaps; cut -d ' ' -f 1 /proc/modules | xargs; sysctl kernel.panic net.netfilter.nf_conntrack_tcp_timeout_established"
+	expect(s.t, s.machine.Run(kernel), "/swap", "br_netfilter", "kernel.panic = 10", "established = 86400")
+	expect(s.t, s.machine.Run("ip -brief link show up type wireguard"), "slipway-wg")
+	expect(s.t, s.machine.Run("xargs --null </proc/$(systemctl show --property MainPID --value kubelet)/environ"), "LANG=de_DE.UTF-8", "LC_ALL=C")
+}
+
+// rentedFile returns the file of the guide, for one server.
+func (s *server) rentedFile() string {
+	page, err := os.ReadFile("../../docs/guides/rented-servers.md")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	blocks, _ := manual.Parse(string(page))
+	at := slices.IndexFunc(blocks, func(block manual.Block) bool { return block.File() == "prod.yaml" })
+	if at < 0 || strings.Count(blocks[at].Text, "replicas: 3") != 1 {
+		s.t.Fatal("the guide has no prod.yaml with three control planes")
+	}
+	return strings.Replace(blocks[at].Text, "replicas: 3", "replicas: 1", 1)
+}
+
+// testVirtualIP has no add-ons, which would only take time.
+func (s *server) testVirtualIP(version string) {
+	s.cluster, s.kubectl = "one", "./kubectl --kubeconfig one.kubeconfig --request-timeout 1m"
 	s.write("one.yaml", forEmulation(s.run("slipway create cluster one --addons none --provider hosts --endpoint "+vm.FreeAddress+
-		" --control-plane-machine-count 1 --worker-machine-count 0 --dry-run -o yaml --kubernetes-version "+s.version)))
+		" --control-plane-machine-count 1 --worker-machine-count 0 --dry-run -o yaml --kubernetes-version "+version)))
 	s.run("slipway create -f one.yaml")
 	s.await("slipway get kubeconfig one --output-file one.kubeconfig")
 	expect(s.t, s.run("grep server: one.kubeconfig"), "https://"+vm.FreeAddress+":6443")
+	s.awaitNode()
+	s.reboot()
+	expect(s.t, s.machine.Run("ip -brief address"), vm.FreeAddress+"/32")
+}
+
+func (s *server) deleteCluster(before testhosts.State) {
+	s.run("slipway delete cluster " + s.cluster)
+	s.await(`slipway host list | grep Available && [ -z "$(` + managementKubectl + ` get clusters -o name)" ]`)
+	if changes := before.Changes(s.state()); len(changes) > 0 {
+		s.t.Errorf("the host differs after the deletion of %s:\n%s", s.cluster, strings.Join(changes, "\n"))
+	}
 }
 
 // rebootScript repeats only the wait for the node, which emulation can make longer than the controllers allow.
-const rebootScript = `slipway rollout reboot one --allow-outage --patch-command 'cat /proc/sys/kernel/random/boot_id' --wait=24m >reboot.log 2>&1 ||
-  { grep -q 'has rebooted, but' reboot.log && slipway rollout reboot one --retry --wait=10m >>reboot.log 2>&1; }
-echo "exit code $?" >>reboot.log`
+const rebootScript = `slipway rollout reboot %[1]s --allow-outage --patch-command '` + readBootID + `' --wait=24m >reboot.log 2>&1 ||
+  { grep -q 'has rebooted, but' reboot.log && slipway rollout reboot %[1]s --retry --wait=10m >>reboot.log 2>&1; }
+code=$?; cat reboot.log; exit $code`
 
-// reboot runs the command in the background, because the machine's clock needs care meanwhile.
-func (s server) reboot() {
-	before := s.machine.Run("cat /proc/sys/kernel/random/boot_id")
-	s.write("reboot.sh", rebootScript)
-	s.run("sh reboot.sh >/dev/null 2>&1 &")
-	if output := s.await("grep -q '^exit code' reboot.log; ended=$?; cat reboot.log; exit $ended"); !strings.HasSuffix(output, "exit code 0") {
-		s.t.Fatal("slipway rollout reboot has failed")
-	}
+// reboot returns when the cluster is back.
+func (s *server) reboot() {
+	const identities = managementKubectl + " get machines -o jsonpath='{.items[0].metadata.uid} {.items[*].metadata.name} {.items[*].metadata.deletionTimestamp}'"
+	machines, before := s.run(identities), s.machine.Run(readBootID)
+	s.run(fmt.Sprintf(rebootScript, s.cluster))
 	patched := s.machine.WaitFor(time.Minute, "cat /var/lib/slipway/host/patch/*/output") // the test's connection may be from the last boot
-	if after := s.machine.Run("cat /proc/sys/kernel/random/boot_id"); patched != before || after == before {
+	if after := s.machine.Run(readBootID); patched != before || after == before {
 		s.t.Errorf("the boot ID was %s, then %s for the patch command, and is %s", before, patched, after)
+	}
+	s.awaitNode()
+	if s.run(identities) != machines {
+		s.t.Error("the reboot has replaced the Machine")
 	}
 }
 
 // awaitNode waits for the Node of the current boot, and for the cluster.
-func (s server) awaitNode() {
-	boot := s.machine.Run("cat /proc/sys/kernel/random/boot_id")
-	s.await(kubectl + ` get node debian -o jsonpath='{.status.nodeInfo.bootID} {.status.conditions[?(@.type=="Ready")].status}' | grep '` + boot + " True'")
-	s.await(`slipway why cluster/one -o json | grep '"done": true'`)
+func (s *server) awaitNode() {
+	boot := s.machine.Run(readBootID)
+	s.await(s.kubectl + ` get node debian -o jsonpath='{.status.nodeInfo.bootID} {.status.conditions[?(@.type=="Ready")].status}' | grep '` + boot + " True'")
+	s.await("slipway why cluster/" + s.cluster + ` -o json | grep '"done": true'`)
 }
 
 // testPod runs a Pod that resolves the name of a Service and finds its limits in effect.
-func (s server) testPod(pod string) {
-	s.await(kubectl + " taint node debian node-role.kubernetes.io/control-plane:NoSchedule- 2>&1 | grep -e untainted -e 'not found'")
+func (s *server) testPod() {
 	image := s.machine.Run("cat /opt/slipway-host/pause-image")
-	s.write("pod.yaml", fmt.Sprintf(podManifest, pod, image, "memory.swap.max /proc/self/attr/current"))
-	s.await(kubectl + " apply --validate=false -f pod.yaml")
-	s.await(kubectl + " get pod " + pod + " | grep Completed")
-	expect(s.t, s.await(kubectl+" logs "+pod), "10.96.0.1", "kubernetes.default.svc.cluster.local",
+	s.write("pod.yaml", fmt.Sprintf(podManifest, "probe", image, "memory.swap.max /proc/self/attr/current"))
+	s.await(s.kubectl + " apply --validate=false -f pod.yaml")
+	s.await(s.kubectl + " get pod probe | grep Completed")
+	expect(s.t, s.await(s.kubectl+" logs probe"), "10.96.0.1", "kubernetes.default.svc.cluster.local",
 		"memory.max:67108864", "cpu.max:50000 100000", "memory.swap.max:0", "cri-containerd.apparmor.d (enforce)")
-	// The values of the kubelet and of kube-proxy show that the deletion has something to undo.
-	const kernel = "cat /proc/swaps; cut -d ' ' -f 1 /proc/modules | xargs; ip -brief address; " +
-		"sysctl kernel.panic net.netfilter.nf_conntrack_tcp_timeout_established"
-	expect(s.t, s.machine.Run(kernel), "/swap", "br_netfilter", vm.FreeAddress+"/32", "kernel.panic = 10", "established = 86400")
 }
 
-func (s server) explainFailure() {
+// testAddons looks at each result, because the command skips the check of a missing add-on.
+func (s *server) testAddons() {
+	output, err := s.try("slipway check cluster prod --timeout 10m")
+	s.t.Log(output)
+	if err != nil {
+		s.t.Errorf("slipway check cluster: %v", err)
+	}
+	expect(s.t, strings.Join(strings.Fields(output), " "), "policy passed", "volume passed", "load-balancer passed", "metrics passed", "encryption passed")
+}
+
+func (s *server) explainFailure() {
 	if !s.t.Failed() {
 		return
 	}
-	for _, command := range []string{"slipway why cluster/one", "slipway host list", kubectl + " get pods -A -o wide", "tail -n 30 home/logs/slipway.log"} {
+	for _, command := range []string{
+		"slipway why cluster/" + s.cluster, "slipway host list", s.kubectl + " get pods -A -o wide",
+		s.kubectl + " get events -A --field-selector type=Warning", "tail -n 30 home/logs/slipway.log",
+	} {
 		output, _ := s.try(command)
 		s.t.Logf("# %s\n%s", command, output)
 	}
 	output, _ := s.machine.Try("tail /var/lib/slipway/bootstrap/output; journalctl --lines 30 --unit kubelet --unit 'slipway-*'")
 	s.t.Log(output)
-}
-
-// stateParts are the commands that describe a host. They leave out logs, sudo's record of a first use, counters and random values.
-var stateParts = []struct{ name, command string }{
-	{"files", `find / -xdev \( -path /var/log/journal -o -path '*/tmp/systemd-private-*' -o -name .sudo_as_admin_successful \) -prune ` +
-		`-o \( -type d -o -path '/var/log/*tmp' -o -path /var/log/lastlog \) -printf '%p %M %U:%G\n' -o -printf '%p %M %U:%G %s %l\n'; ` +
-		`find /run -maxdepth 1; find /etc -type f -exec md5sum {} +`},
-	{"units", `systemctl list-unit-files --no-legend | awk '!/^session-/ { print $1, $2 }'; ` +
-		`systemctl list-units --no-legend --plain --type service,slice,scope --state running,failed | awk '!/^(session-|user[@-])/ { print $1, $4 }'`},
-	{"cgroups", "find /sys/fs/cgroup -maxdepth 1 -type d"},
-	{"rules", "nft list ruleset; ip rule"},
-	{"addresses and routes", "ip -brief address; ip route show table all; ip netns"},
-	{"mounts", "findmnt --raw --output TARGET,SOURCE,FSTYPE | grep -v -e ^/run/user/ -e '^/proc/sys/fs/binfmt_misc binfmt_misc'; cut -d ' ' -f 1 /proc/swaps"},
-	// The kernel loads others by itself, as for a veth pair.
-	{"modules", "cut -d ' ' -f 1 /proc/modules | sed -En '/^(overlay|br_netfilter|bridge|stp|llc|nf_conntrack|nf_defrag_ipv[46])$/p'"},
-	{"AppArmor profiles", "cat /sys/kernel/security/apparmor/profiles"},
-	{"sysctls", `sysctl --all | grep -Ev '^(fs\.(dentry-state|file-nr|inode-|quota\.)|kernel\.(random\.|ns_last_pid|pty\.nr)|net\.core\.netdev_rss_key)'`},
-}
-
-func (s server) state() (state testhosts.State) {
-	for _, part := range stateParts {
-		output, err := s.machine.Try(part.command)
-		if err != nil {
-			s.t.Fatalf("read %s: %v\n%s", part.name, err, output)
-		}
-		lines := strings.Split(output, "\n")
-		s.t.Logf("%s: %d lines", part.name, len(lines))
-		for _, line := range lines {
-			state = append(state, part.name+": "+line)
-		}
-	}
-	slices.Sort(state)
-	return state
 }

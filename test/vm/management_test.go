@@ -16,12 +16,15 @@ type management struct {
 	t      *testing.T
 	folder string
 	env    []string
+	// meanwhile is called every few seconds while a command runs or is repeated.
+	meanwhile func()
+	ticks     <-chan time.Time
 }
 
 // startManagement runs slipway up, and builds the bundle for hosts if necessary.
 func startManagement(t *testing.T, program, version string) *management {
 	t.Helper()
-	m := &management{t: t, folder: t.TempDir()}
+	m := &management{t: t, folder: t.TempDir(), meanwhile: func() {}, ticks: time.Tick(5 * time.Second)}
 	checkout, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -39,23 +42,32 @@ func startManagement(t *testing.T, program, version string) *management {
 func (m *management) try(command string) (string, error) {
 	shell := exec.Command("sh", "-c", command)
 	shell.Dir, shell.Env = m.folder, m.env
-	output, err := shell.CombinedOutput()
-	return strings.TrimSpace(string(output)), err
+	var output strings.Builder
+	shell.Stdout, shell.Stderr = &output, &output
+	ended := make(chan error)
+	go func() { ended <- shell.Run() }()
+	for {
+		select {
+		case err := <-ended:
+			return strings.TrimSpace(output.String()), err
+		case <-m.ticks:
+			m.meanwhile()
+		}
+	}
 }
 
 // run is try for a command that must succeed.
 func (m *management) run(command string) string {
 	m.t.Helper()
-	return m.waitFor(0, command, nil)
+	return m.waitFor(0, command)
 }
 
-// waitFor is run for a command that may fail until a timeout expires. It calls meanwhile after each failure.
-func (m *management) waitFor(timeout time.Duration, command string, meanwhile func()) string {
+// waitFor is run for a command that may fail until a timeout expires.
+func (m *management) waitFor(timeout time.Duration, command string) string {
 	m.t.Helper()
 	for began := time.Now(); ; time.Sleep(5 * time.Second) {
 		output, err := m.try(command)
 		if err != nil && time.Since(began) < timeout {
-			meanwhile()
 			continue
 		}
 		m.t.Logf("# %s (%s)\n%s", command, time.Since(began).Round(time.Second), output)
