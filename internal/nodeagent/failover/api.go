@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/kubeapi"
@@ -66,6 +67,9 @@ func apply(n *node.Node, given protocol.APIServers) {
 	text, err := json.Marshal(given)
 	n.Fail(err)
 	n.MakeFolder(protocol.APIFolder, 0o700)
+	if !n.Has(givenFile) {
+		n.Store(protocol.ModulesBeforeAPI, strings.Join(n.Entries("/sys/module"), "\n"))
+	}
 	n.Store(givenFile, string(text))
 	n.Fail(lead(n))
 	installUnit(n, apiUnitFile, apiUnitLink, apiUnitText)

@@ -26,7 +26,7 @@ var nameAddress = netip.MustParseAddr("169.254.64.43")
 const redirectMTU = 1280
 
 var (
-	redirectTable = &nftables.Table{Name: "slipway-api", Family: nftables.TableFamilyIPv4}
+	redirectTable = &nftables.Table{Name: protocol.APITable, Family: nftables.TableFamilyIPv4}
 	newChain      = &nftables.Chain{
 		Table: redirectTable, Name: "new", Type: nftables.ChainTypeNAT, Hooknum: nftables.ChainHookOutput, Priority: nftables.ChainPriorityNATDest,
 	}

@@ -85,6 +85,7 @@ func (h *Host) restore(r *record) error {
 		h.stop,
 		h.removeEtcdData,
 		h.removeVolumes,
+		func() error { return h.stopUnits(protocol.APIUnit) }, // it would write its rules again
 		func() error { return h.system.restoreNetwork(r.Network, namespaces) },
 		func() error { return h.removeNamespaces(r, namespaces) },
 		func() error { return h.unmountAll(r.Files.NewMounts) },

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
@@ -64,10 +65,20 @@ func (h *Host) recordKernel(r *record, s settings) {
 	}
 	r.NoProfile = !h.hasProfile()
 	for _, name := range slices.Concat(conntrackUsers, modules, moduleDependencies) {
-		if !h.tree.Exists("/sys/module/" + name) {
+		if !h.hadModule(name) {
 			r.Modules = append(r.Modules, name)
 		}
 	}
+}
+
+// hadModule is false for a module that the rules for the API's name have loaded. Their list precedes them, so it is read last.
+func (h *Host) hadModule(name string) bool {
+	folder := "/sys/module/" + name
+	if !h.tree.Exists(folder) {
+		return false
+	}
+	earlier := strings.Fields(h.tree.Text(protocol.ModulesBeforeAPI))
+	return len(earlier) == 0 || slices.Contains(earlier, folder)
 }
 
 func (h *Host) hasProfile() bool {

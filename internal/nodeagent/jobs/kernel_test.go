@@ -2,7 +2,22 @@
 
 package jobs
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+)
+
+func TestCleanUnloadsTheModulesForTheNameOfTheAPI(t *testing.T) {
+	h := newTestHost(t)
+	h.write(map[string]string{protocol.ModulesBeforeAPI: "/sys/module/overlay\n", "/sys/module/nf_conntrack/refcnt": "2\n"})
+	h.active[protocol.APIUnit] = true
+	h.must(h.Install())
+	h.must(h.Clean())
+	if h.active[protocol.APIUnit] || !h.ran("unload nf_conntrack") || h.ran("unload overlay") {
+		t.Errorf("ran %q", h.commands)
+	}
+}
 
 func TestInstallOnlyRaisesTheLimitsOfInotify(t *testing.T) {
 	const instances, watches = "/proc/sys/fs/inotify/max_user_instances", "/proc/sys/fs/inotify/max_user_watches"

@@ -66,6 +66,7 @@ func TestNetnsCleanKeepsTheAdministratorsNetwork(t *testing.T) {
 	}
 	shell(t, "echo 0 > /proc/sys/net/ipv4/ip_forward\n"+hostBefore)
 	before := shell(t, showNetwork)
+	shell(t, "nft add table ip slipway-api") // it precedes the installation
 	network, err := netstate.Take()
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/nftables"
 	"golang.org/x/sys/unix"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
 var (
@@ -128,10 +130,12 @@ func (r Record) emptyBaseChains(_ []*nftables.Table, chains []*nftables.Chain, r
 	return edits
 }
 
-// addedTables deletes Kubernetes' own tables, and empty ones of iptables-nft.
+// addedTables deletes Kubernetes' own tables, and empty ones of iptables-nft. That for the API's name can be older than the record,
+// and would keep nf_conntrack loaded.
 func (r Record) addedTables(tables []*nftables.Table, _ []*nftables.Chain, _ []rule) (edits []edit) {
 	for _, t := range tables {
-		if !slices.Contains(r.Tables, tableKey(t)) && (kubernetesTable.MatchString(t.Name) || isIptables(t) && t.Use == 0) {
+		added := !slices.Contains(r.Tables, tableKey(t)) && (kubernetesTable.MatchString(t.Name) || isIptables(t) && t.Use == 0)
+		if added || t.Name == protocol.APITable {
 			edits = append(edits, func(conn *nftables.Conn) error { conn.DelTable(t); return nil })
 		}
 	}

@@ -17,6 +17,10 @@ const (
 	APIFolder = "/var/lib/slipway/host/api"
 	// APIApplied has the Digest of the APIServers in effect.
 	APIApplied = APIFolder + "/applied"
+	// APITable has the unit's rules in nftables.
+	APITable = "slipway-api"
+	// ModulesBeforeAPI lists the folders that /sys/module had before those rules, which usually precede the installation.
+	ModulesBeforeAPI = APIFolder + "/modules"
 )
 
 // APIServers is the input of "api apply".
