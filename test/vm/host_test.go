@@ -94,6 +94,7 @@ func (s *server) testRentedCluster() {
 	s.awaitNode()
 	s.startApplication()
 	s.testRestore(s.testFrozenBackup())
+	s.run(managementKubectl + " delete -f volumes.yaml") // its rule would match no claim of the next cluster
 
 	rows := s.awaitRowsAfter("")
 	s.reboot()
