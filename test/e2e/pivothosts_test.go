@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"bytes"
-	"crypto/ecdsa"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -103,7 +102,7 @@ func TestPivotRotation(t *testing.T) {
 	p := newHostsPivot(t, version, 0)
 	p.pivot()
 	p.home.loadImage(t, "localhost:1/after-pivot:1")
-	p.home.expectECDSA(t)
+	p.home.expectKeysOfClass(t)
 	oldConfig, oldPairs := p.home.restConfig(t), p.home.trustedPairs(t)
 	oldToken := strings.TrimSpace(p.home.kubectl("", "create", "token", "default", "--duration=2h").stdout)
 	expectStatus := func(want int) {
@@ -123,7 +122,7 @@ func TestPivotRotation(t *testing.T) {
 
 	expectStatus(http.StatusUnauthorized)
 	p.home.expectUntrusted(t, oldPairs)
-	p.home.expectECDSA(t)
+	p.home.expectKeysOfClass(t)
 	p.shop.expectRows(t)
 	p.home.expectFolders(t, 1)
 	p.home.testAllChecksPass(t) // metrics-server verifies the kubelets with the new CA
@@ -166,15 +165,16 @@ func (p hostsPivot) awaitRotation() {
 	}
 }
 
-// expectECDSA checks the keys of the CAs, of the API server and of service accounts on each control plane.
-func (w *workloadCluster) expectECDSA(t *testing.T) {
+// expectKeysOfClass checks the algorithms on each control plane. Only tokens are signed with RSA.
+func (w *workloadCluster) expectKeysOfClass(t *testing.T) {
 	t.Helper()
+	const ecdsa, rsa = "*ecdsa.PublicKey", "*rsa.PublicKey"
 	for _, node := range w.nodes(t)[:3] {
-		for _, file := range strings.Fields("ca.crt etcd/ca.crt front-proxy-ca.crt apiserver.crt sa.pub") {
+		for file, want := range map[string]string{"ca.crt": ecdsa, "etcd/ca.crt": ecdsa, "front-proxy-ca.crt": ecdsa, "apiserver.crt": ecdsa, "sa.pub": rsa} {
 			keys, err := keyutil.ParsePublicKeysPEM([]byte(w.mustExec(t, node.Name, "cat /etc/kubernetes/pki/"+file)))
 			w.management.must(err)
-			if _, isECDSA := keys[0].(*ecdsa.PublicKey); !isECDSA || len(keys) != 1 {
-				t.Errorf("%s on %s has %d keys, and the first is a %T; want one of ECDSA", file, node.Name, len(keys), keys[0])
+			if got := fmt.Sprintf("%T", keys[0]); got != want || len(keys) != 1 {
+				t.Errorf("%s on %s has %d keys, and the first is a %s; want one %s", file, node.Name, len(keys), got, want)
 			}
 		}
 	}
