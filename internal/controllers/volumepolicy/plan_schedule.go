@@ -12,13 +12,10 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 const day = 24 * time.Hour
-
-func intervalOf(schedule storagev1.Schedule) time.Duration {
-	return snapshots.Interval(etcdv1.Schedule{Every: schedule.Every})
-}
 
 // nextSlot returns the first time of a Cluster's schedule after another. An unknown zone counts as UTC, so that the backups continue.
 func nextSlot(schedule storagev1.Schedule, cluster metav1.Object, after time.Time) time.Time {
@@ -28,7 +25,7 @@ func nextSlot(schedule storagev1.Schedule, cluster metav1.Object, after time.Tim
 		other := &metav1.ObjectMeta{Namespace: cluster.GetNamespace(), Name: cluster.GetName() + "/volumes"}
 		return snapshots.NextSlot(etcdv1.Schedule{Every: schedule.Every}, other, after)
 	}
-	zone, interval := cmp.Or(windows.Zone(schedule.TimeZone), time.UTC), intervalOf(schedule)
+	zone, interval := cmp.Or(windows.Zone(schedule.TimeZone), time.UTC), volumetasks.Interval(schedule)
 	// The dates are fixed, so a late backup does not shift the later ones. Truncate counts from a Monday.
 	period := max(interval.Truncate(day), day)
 	year, month, number := after.In(zone).Date()

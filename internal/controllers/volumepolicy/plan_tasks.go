@@ -27,12 +27,16 @@ func (p *planner) wanted(c *claim, action storagev1.Action) bool {
 		p.due(nextSlot(p.Policy.Backups.Schedule, p.Cluster, c.note.Saved))
 }
 
-// createTask passes over the claims that have a task already, so one that cannot begin or end delays no other.
+// createTask passes over the claims that have a task already, so one that cannot begin or end delays no other. A user's backup that cannot
+// begin, as beside a Job, does not replace the scheduled one.
 func (p *planner) createTask(action storagev1.Action) []plan.Action {
 	if !p.turnIsFree(action) {
 		return nil
 	}
-	open := slices.DeleteFunc(slices.Clone(p.tasks), func(t task) bool { return t.Spec.Action != action || t.Step.Ended() })
+	open := slices.DeleteFunc(slices.Clone(p.tasks), func(t task) bool {
+		stuck := action == storagev1.Backup && !t.byPolicy() && t.Step == volumetasks.Checking && t.Status.Blocked
+		return t.Spec.Action != action || t.Step.Ended() || stuck
+	})
 	// The claim that has waited longest is first, in case the schedule is too tight for all.
 	for _, c := range slices.SortedStableFunc(slices.Values(p.claims), p.compareTurns) {
 		coversClaim := func(t task) bool { return t.covers(c.name) }

@@ -105,7 +105,7 @@ func TestNoGapIsOverdue(t *testing.T) {
 				schedule := storagev1.Schedule{Every: every, At: at, TimeZone: zone}
 				for slot := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC); slot.Year() == 2027; {
 					next := nextSlot(schedule, &metav1.ObjectMeta{}, slot)
-					if !next.After(slot) || next.Sub(slot) >= 2*intervalOf(schedule) {
+					if !next.After(slot) || next.Sub(slot) >= 2*volumetasks.Interval(schedule) {
 						t.Fatalf("%+v: %s follows %s", schedule, next, slot)
 					}
 					slot = next

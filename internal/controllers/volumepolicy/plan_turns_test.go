@@ -137,6 +137,27 @@ func TestFailedFreezeIsRepeatedLater(t *testing.T) {
 	}
 }
 
+func TestJobStopsNoScheduleSilently(t *testing.T) {
+	for name, test := range map[string]struct {
+		creator string
+		record  volumetasks.Record
+		want    string
+	}{
+		"a user's backup is blocked": {volumetasks.ByCommand, volumetasks.Record{Step: volumetasks.Checking}, "create VolumeTask"},
+		"its own is blocked":         {volumetasks.ByPolicy, volumetasks.Record{Step: volumetasks.Copying}, "VolumeBackupFailed The backup of shop/0 is blocked: Job"},
+		"it has frozen the Job": {volumetasks.ByPolicy, volumetasks.Record{Step: volumetasks.Succeeded, Saved: start, Problem: "Job dump"},
+			"VolumeBackupFailed The backup of shop/0 is saved, but not all went well: Job"},
+	} {
+		s := newShop()
+		s.Policy.Backups = &storagev1.Backups{Claims: []storagev1.ClaimRule{{Match: "shop/0"}, {Match: "*/*", Skip: true}}}
+		task := s.add(storagev1.Backup, test.record, "")
+		task.Labels[volumetasks.CreatorLabel], task.Status.Blocked, task.Status.Message = test.creator, !test.record.Step.Ended(), "Job dump"
+		if got, _ := s.plan(); !strings.Contains(got, test.want) || test.creator == volumetasks.ByPolicy && strings.Contains(got, "create VolumeTask") {
+			t.Errorf("%s: want %q, got %s", name, test.want, got)
+		}
+	}
+}
+
 func TestOtherActionsAreNoBackups(t *testing.T) {
 	s := newShop()
 	s.Policy.Backups = &storagev1.Backups{}

@@ -134,7 +134,7 @@ func (s *state) updateNote(c *claim) {
 		return
 	}
 	c.note.Since = cmp.Or(c.note.Since, s.Now.UTC().Truncate(time.Second))
-	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * intervalOf(s.Policy.Backups.Schedule))
+	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * volumetasks.Interval(s.Policy.Backups.Schedule))
 }
 
 // oldest returns the claim with the first deadline; nil without scheduled backups.

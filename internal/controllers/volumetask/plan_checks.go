@@ -53,6 +53,7 @@ func (s *state) propose() (refusal string) {
 	if s.record.Consistency == storagev1.ConsistencyCommands && len(s.users) == 0 {
 		s.record.Consistency = storagev1.ConsistencyStop // it stops nothing
 	}
+	s.freezeBesideJob()
 	return ""
 }
 

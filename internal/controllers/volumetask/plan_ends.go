@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -171,7 +172,8 @@ func (s *state) clean() *plan.Decision {
 	if running := cmp.Or(s.returnCordon(), s.dropKeepers(), s.await(publish, plan.Nothing, "verifying the backup")); running != nil {
 		return running
 	}
-	s.record.Problem = records.Short(cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning))
+	problems := slices.DeleteFunc([]string{cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning), s.jobProblem()}, func(text string) bool { return text == "" })
+	s.record.Problem = records.Short(strings.Join(problems, "; "))
 	if s.Job.Err != "" {
 		return s.end(volumetasks.Failed)
 	}

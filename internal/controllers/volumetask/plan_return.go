@@ -4,60 +4,18 @@ package volumetask
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/utils/ptr"
 
-	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
-
-// jobTimeout is how long a task waits for a Job before it asks for a person.
-const jobTimeout = time.Hour
-
-// isBatch is true for a Pod that runs to its end, and whose owner counts a stop as a failure.
-func isBatch(pod *corev1.Pod) bool {
-	owner := metav1.GetControllerOfNoCopy(pod)
-	return owner != nil && (owner.Kind == "Job" || cmp.Or(pod.Spec.RestartPolicy, corev1.RestartPolicyAlways) != corev1.RestartPolicyAlways)
-}
-
-// runningJob returns nil unless such a Pod is at work. In a restore, one that has not started may be waiting for the data.
-func (s *state) runningJob() *corev1.Pod {
-	for _, pod := range s.users {
-		onReadyNode := isPlaced(pod) && pod.DeletionTimestamp == nil && s.isReady(pod.Spec.NodeName)
-		mayAwaitData := s.isRestore() && !hasBegun(pod)
-		if isBatch(pod) && onReadyNode && !mayAwaitData {
-			return pod
-		}
-	}
-	return nil
-}
-
-func hasBegun(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodRunning || slices.ContainsFunc(pod.Status.InitContainerStatuses, func(status corev1.ContainerStatus) bool {
-		return status.State.Running != nil || status.State.Terminated != nil
-	})
-}
-
-func (s *state) awaitJobs() *plan.Decision {
-	pod := s.runningJob()
-	if pod == nil || !s.stopsPods() {
-		return nil
-	}
-	owner := metav1.GetControllerOfNoCopy(pod)
-	if s.Now.Sub(cmp.Or(s.record.Since, lifecycle.Created(s.Task).Time)) > jobTimeout+s.Job.Took {
-		return s.block("%s %s still uses the claim, and a stop would make it fail; let it end, or delete it%s", owner.Kind, owner.Name, s.orFreeze())
-	}
-	return s.wait("waiting for the end of %s %s, which uses the claim", owner.Kind, owner.Name)
-}
 
 func (s *state) orFreeze() string {
 	if s.isBackup() {

@@ -69,8 +69,12 @@ func (s *state) copy() *plan.Decision {
 	if s.isBackup() && len(s.users) > 0 && s.wantedConsistency() == storagev1.ConsistencyCommands { // it had no Pod at first
 		s.record.Consistency = storagev1.ConsistencyCommands
 	}
+	s.freezeBesideJob()
 	if !s.stopsPods() {
 		return s.advance(volumetasks.Finishing)
+	}
+	if waiting := s.awaitLastResort(); waiting != nil {
+		return waiting
 	}
 	// The pass may have taken hours, and so may the wait after it.
 	if _, refusal := s.targets(); refusal != "" {
@@ -136,7 +140,7 @@ func (s *state) stop() *plan.Decision {
 	if decided := first(s.giveUp, s.keepHold, s.liftCordon, s.keepBarePods); decided != nil {
 		return decided
 	}
-	if pod := s.runningJob(); pod != nil && s.record.Hold > 0 {
+	if pod := s.runningJob(); pod != nil && s.record.Hold > 0 && s.record.Job == "" {
 		return s.fail("Pod %s of a Job has started meanwhile; try again", pod.Name)
 	}
 	placed := where(s.users, isPlaced)
@@ -160,7 +164,7 @@ func (s *state) stop() *plan.Decision {
 }
 
 func (s *state) finish() *plan.Decision {
-	if decided := first(s.giveUp, s.keepHold, s.liftCordon); decided != nil {
+	if decided := first(s.giveUp, s.keepHold, s.liftCordon, s.returnToStop); decided != nil {
 		return decided
 	}
 	if !s.isRestore() {

@@ -38,13 +38,19 @@ func runningAt(t *testing.T, step volumetasks.Step, changes ...string) *running 
 	for _, action := range s.keepCopies().Actions {
 		r.live.Volumes = append(r.live.Volumes, created[corev1.PersistentVolume](t, action))
 	}
-	if step != volumetasks.Copying {
-		s.record.Stopped, s.record.Hold, s.record.Held = r.Now, 1, r.Now
-		r.live.Holds = []corev1.Pod{created[corev1.Pod](t, s.createHold(1).Actions[0])}
-		r.live.Holds[0].Status.StartTime = &metav1.Time{Time: r.Now}
-	}
 	r.record = s.record
+	if step != volumetasks.Copying {
+		r.record.Stopped, r.record.Hold, r.record.Held = r.Now, 1, r.Now
+		r.hold(t)
+	}
 	return r
+}
+
+// hold puts the first hold in force.
+func (r *running) hold(t *testing.T) {
+	t.Helper()
+	r.live.Holds = []corev1.Pod{created[corev1.Pod](t, newState(r.snapshot()).createHold(1).Actions[0])}
+	r.live.Holds[0].Status.StartTime = &metav1.Time{Time: r.Now}
 }
 
 func created[T any, P interface {

@@ -7,14 +7,17 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
@@ -28,6 +31,11 @@ func ZoneProblem(backups *storagev1.Backups) string {
 		return ""
 	}
 	return fmt.Sprintf("The timeZone %q of the VolumePolicy is unknown, so the backups follow UTC; write a name such as Europe/Berlin", backups.Schedule.TimeZone)
+}
+
+// Interval returns the time between two backups.
+func Interval(schedule storagev1.Schedule) time.Duration {
+	return snapshots.Interval(etcdv1.Schedule{Every: schedule.Every})
 }
 
 // KeyEntry is the entry of the Secret KeyName with the password of a cluster's repositories.
