@@ -144,7 +144,7 @@ func (s state) needsUser(m Machine, found finding) string {
 		return "its Host is in maintenance"
 	case rebuilds && len(s.recent(m.record().Rebuilds)) >= maxRebuilds:
 		return fmt.Sprintf("it was rebuilt %d times within a day, so check its disk", maxRebuilds)
-	case rebuilds && s.memberOf(m).ID == 0 && !m.Report.Etcd.Parked:
+	case rebuilds && s.memberOf(m).ID == 0 && !m.Report.Etcd.Parked && !s.wasRemovedByRebuild(m):
 		return "a user may have removed it on purpose"
 	case rebuilds:
 	case m.Host == nil:
@@ -155,6 +155,11 @@ func (s state) needsUser(m Machine, found finding) string {
 		return "a user may be restoring etcd"
 	}
 	return ""
+}
+
+// wasRemovedByRebuild is true if a recent rebuild explains a missing member, as when its machine has lost power right after the removal.
+func (s state) wasRemovedByRebuild(m Machine) bool {
+	return m.record().Interrupted && s.Now.Sub(m.record().Since) < limitPeriod
 }
 
 // renewsAll reports whether a user's request for one control plane extends to another, once: etcd has no quorum with a single renewed member.

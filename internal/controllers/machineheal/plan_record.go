@@ -19,7 +19,7 @@ func write(m Machine, record healing.Record) []plan.Action {
 
 func (s state) fail(m Machine, cause string) []plan.Action {
 	record := m.record().At(healing.Failed, s.Now)
-	record.Detail = cause
+	record.Detail, record.Interrupted = cause, m.record().Step == healing.Removing
 	return write(m, record)
 }
 

@@ -11,8 +11,9 @@ import (
 var Kind = &core.Kind{
 	Name: "rebuilds", SeedsInCI: 1, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
 	Regressions: []uint64{
-		7, // a rebuild took the place of the only learner, for which a kubeadm join was waiting
-		8, // a change in the conditions of a healthy member triggered no plan
+		7,  // a rebuild took the place of the only learner, for which a kubeadm join was waiting
+		8,  // a change in the conditions of a healthy member triggered no plan
+		10, // after a power cut, a rebuild took its own removal of the member for that of a user
 	},
 }
 
@@ -22,4 +23,5 @@ func init() { core.AddSteps(rebuildSteps) }
 const (
 	invariantRemovedFirst = "a member is removed before its data"
 	invariantMachineKept  = "a rebuild keeps its Machine"
+	invariantUnattended   = "an interrupted rebuild continues"
 )

@@ -83,11 +83,14 @@ func (r *run) requestRepair(name string, force bool) {
 	}
 }
 
-// followConditions runs the command where a condition names it.
+// followConditions runs the command where a condition asks for it. No user of these runs removes a member, so only the limit on rebuilds can be the cause.
 func (r *run) followConditions() {
 	r.Sim.After(10*time.Minute, r.followConditions)
 	for _, machine := range slices.Clone(r.Sim.Store.All(core.MachineKind.GroupKind())) {
-		if _, message := core.Condition(machine, healing.Condition); strings.Contains(message, healing.Command(machine)) {
+		if _, message := core.Condition(machine, healing.Condition); strings.Contains(message, healing.OnRequest) {
+			if len(healing.RecordOf(machine).Rebuilds) < 2 {
+				r.Sim.ReportViolation(invariantUnattended, "%s: %s", core.KindAndName(machine), message)
+			}
 			r.requestRepair(machine.GetName(), false)
 		}
 	}

@@ -83,6 +83,8 @@ type Record struct {
 	Started bool   `json:"started,omitempty"`
 	Rebuild bool   `json:"rebuild,omitempty"`
 	Member  uint64 `json:"member,omitempty,string"`
+	// Interrupted is true if it has failed in the step Removing, which can leave the member removed and its data in place.
+	Interrupted bool `json:"interrupted,omitempty"`
 	// Cause is the finding, and Detail the reason for a wait or a failure.
 	Cause  string `json:"cause,omitempty"`
 	Detail string `json:"detail,omitempty"`
