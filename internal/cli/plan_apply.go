@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -169,7 +168,7 @@ func (t *tool) newReview(ctx context.Context, m *managementCluster, flags applyF
 				t.printNote("objects have changed meanwhile, so a new plan follows.")
 			}
 			shown = true
-			return cmp.Or(t.showForecast(proposal.Forecast, flags.planFlags), proposal.CheckEndpoints())
+			return t.showForecast(proposal.Forecast, flags.planFlags)
 		},
 		ReadTree: func(key client.ObjectKey) (clustertree.Tree, error) { return m.treeReader(key)(ctx) },
 		Prepare:  func(proposal *changes.Proposal) error { return t.provideForPlan(ctx, m, flags, proposal) },

@@ -34,6 +34,9 @@ func (s *Simulator) clusterWarnings(runs []DryRunResult) []string {
 			warnings.add(after, hosts.FixedControlPlane+". An endpoint never changes, so give it one now if it may need more control planes; "+
 				"see docs/guides/hosts.md.")
 		}
+		if problem := s.endpointProblem(after); problem != "" {
+			warnings.add(after, "it gets no machine for now: "+problem+".")
+		}
 		if text := topologyWarning(after); text != "" && text != topologyWarning(before) {
 			warnings.add(after, text+".")
 		}
@@ -51,6 +54,18 @@ func (s *Simulator) hasEndpointOfOneHost(cluster *clusterv1.Cluster) bool {
 	}
 	object := s.Store.Find(schema.GroupKind{Group: ref.APIGroup, Kind: ref.Kind}, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
 	return object != nil && fromUnstructured(object, infrastructure) && infrastructure.Spec.EndpointType == hostsv1.EndpointHost
+}
+
+// endpointProblem is empty unless the HostCluster of a Cluster is blocked by its endpoint.
+func (s *Simulator) endpointProblem(cluster *clusterv1.Cluster) string {
+	ref := cluster.Spec.InfrastructureRef
+	name := displayName(ref.Kind, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
+	for _, blocked := range s.blocked {
+		if blocked.Object == name && blocked.Reason == hostsv1.InvalidEndpointReason {
+			return blocked.Message
+		}
+	}
+	return ""
 }
 
 // topologyWarning returns the mistakes that stop nothing, such as a pinned group that can get no new machines.

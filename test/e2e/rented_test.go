@@ -36,7 +36,7 @@ func TestRented(t *testing.T) {
 	hosts := rentedHosts(4)
 	r := rentedTest{soak: &soak{hostCluster: hostCluster{hostPool: newRentedPool(t, hosts...)}, folder: t.TempDir(), rented: true}, servers: hosts[:3]}
 	r.add(nil, r.servers...)
-	r.step("virtual IP", r.testVirtualIPIsRefused)
+	r.step("virtual IP", r.testVirtualIPWaits)
 	r.file = r.rentedFile(talkFrom)
 	r.cluster = &fromFile{s: r.soak, file: r.file}
 	logf(t, "%s", r.file.apply("--wait=9m"))
@@ -103,21 +103,21 @@ func (r rentedTest) awaitHealing() {
 	r.poll(beforeEviction, "the application and the cluster work", func() string { return r.damage(began) })
 }
 
-func (r rentedTest) testVirtualIPIsRefused(t *testing.T) {
+func (r rentedTest) testVirtualIPWaits(t *testing.T) {
 	file := r.rentedFile(version)
 	file.replace(rentedEndpoint, netip.MustParseAddr(r.servers[0].Address).Next().String())
 	file.replace("    - name: endpointType\n      value: Name\n", "")
-	got := r.slipway("apply", "-f", file.save(), "--yes")
-	logf(t, "%s", got)
-	expectParts(t, got.String(), "endpointType", "Name")
-	if got.exitCode == 0 {
-		t.Error("the file is accepted")
-		r.mustSlipway("delete", "cluster", "prod", "--wait=5m")
-		r.mustKubectl("", "delete", "clustersettings", "prod", "--ignore-not-found")
-	}
-	if left := r.kubectl("", "get", "clusters,clustersettings", "-o=name"); left.stdout != "" || left.exitCode != 0 {
-		t.Errorf("the refusal has left objects: %s", left)
-	}
+	applied := file.apply()
+	logf(t, "%s", applied)
+	expectParts(t, applied, "Warnings:", "no Host can carry the virtual IP", "endpointType", "Name")
+	eventually(t, reportTimeout, "slipway why names the cause", func() string {
+		if got := r.slipway("why", "cluster", "prod").String(); !strings.Contains(got, "no Host can carry the virtual IP") {
+			return got
+		}
+		return ""
+	})
+	r.mustSlipway("delete", "cluster", "prod", "--wait=5m")
+	r.mustKubectl("", "delete", "clustersettings", "prod", "--ignore-not-found")
 	for _, host := range r.servers {
 		r.expectAsBefore(host)
 	}

@@ -144,7 +144,8 @@ func TestJobStopsNoScheduleSilently(t *testing.T) {
 		want    string
 	}{
 		"a user's backup is blocked": {volumetasks.ByCommand, volumetasks.Record{Step: volumetasks.Checking}, "create VolumeTask"},
-		"its own is blocked":         {volumetasks.ByPolicy, volumetasks.Record{Step: volumetasks.Copying}, "VolumeBackupFailed The backup of shop/0 is blocked: Job"},
+		"its own is blocked": {volumetasks.ByPolicy, volumetasks.Record{Step: volumetasks.Copying},
+			"VolumeBackupFailed The backup of shop/0 is blocked: Job"},
 		"it has frozen the Job": {volumetasks.ByPolicy, volumetasks.Record{Step: volumetasks.Succeeded, Saved: start, Problem: "Job dump"},
 			"VolumeBackupFailed The backup of shop/0 is saved, but not all went well: Job"},
 	} {

@@ -4,7 +4,6 @@ package hosts
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -39,24 +38,6 @@ func nameOfHost(name string, all []hostsv1.Host) string {
 		}
 	}
 	return ""
-}
-
-// NoCarrier begins the refusal of a virtual IP that is in the network of no Host.
-const NoCarrier = "no Host can carry the virtual IP"
-
-// noCarrier refuses nothing while a Host may still report a fitting address.
-func noCarrier(cluster *clusterv1.Cluster, virtual netip.Addr, all []hostsv1.Host) string {
-	all = slices.DeleteFunc(slices.Clone(all), func(host hostsv1.Host) bool {
-		return host.Status.State == hostsv1.HostUnreachable && !NodeAddress(host.Status.System).IsValid()
-	})
-	if len(all) == 0 || slices.ContainsFunc(all, func(host hostsv1.Host) bool {
-		near := addressNear(host.Status.System, virtual)
-		return !NodeAddress(host.Status.System).IsValid() || near.IsValid() && !near.IsSingleIP()
-	}) {
-		return ""
-	}
-	return fmt.Sprintf("%s %s, because none has a network with that address. Choose a free address of their network, or %s",
-		NoCarrier, virtual, nameAdvice(cluster))
 }
 
 // nameAdvice has the lines that give a new Cluster an endpoint of the type Name.

@@ -91,7 +91,7 @@ var advisersByKind = map[string]adviser{
 	clustertree.ClusterResourceSetKind.Kind: Advisor.forResourceSet,
 	hostsv1.HostKind:                        Advisor.forHost,
 	hostsv1.HostMachineKind:                 Advisor.forHostMachine,
-	hostsv1.HostClusterKind:                 Advisor.forWrongField,
+	hostsv1.HostClusterKind:                 Advisor.forEndpoint,
 }
 
 // advisersByEvent handle the reasons of blocked objects in the events of their controllers.
@@ -100,7 +100,7 @@ var advisersByEvent = map[string]adviser{
 	"InvalidConfiguration": Advisor.forBootstrapConfig,
 	"InvalidSpec":          Advisor.forWrongField, "InvalidTemplate": Advisor.forWrongField, "InvalidMachineNaming": Advisor.forWrongField,
 	"InvalidStrategy": Advisor.forWrongField, "InvalidVersion": Advisor.forWrongField, "InvalidStartupJitter": Advisor.forWrongField,
-	"InvalidEndpoint": Advisor.forWrongField, "EndpointDiffers": Advisor.forWrongField, "SelectorChanged": Advisor.forWrongField,
+	"InvalidEndpoint": Advisor.forEndpoint, "EndpointDiffers": Advisor.forWrongField, "SelectorChanged": Advisor.forWrongField,
 	"KubernetesVersionSkew": Advisor.forWrongField, "KubeadmVersionSkew": Advisor.forKubeadmSkew, "VersionDowngrade": Advisor.forWrongField,
 	"NetworkDiffers": Advisor.forWrongField,
 	"VersionSkipped": Advisor.forWrongField, "SurgeNeeded": Advisor.forWrongField, "TooManyReplicas": Advisor.forWrongField,
@@ -243,6 +243,19 @@ func (a Advisor) forMissingReference(cause diagnosis.Problem) []Suggestion {
 
 func (a Advisor) forWrongField(cause diagnosis.Problem) []Suggestion {
 	return []Suggestion{advice("correct the field that the root cause names:"), a.edit(cause.Object)}
+}
+
+// forEndpoint leads to the Cluster if that has a class, whose controller would undo an edit of the HostCluster.
+func (a Advisor) forEndpoint(cause diagnosis.Problem) []Suggestion {
+	_, ofClass := cause.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
+	cluster := a.Tree.Find(clustertree.ClusterKind.Kind, cause.GetLabels()[clusterv1.ClusterNameLabel])
+	if cause.Kind != hostsv1.HostClusterKind || !ofClass || cluster == nil {
+		return a.forWrongField(cause)
+	}
+	return []Suggestion{
+		advice("compare the endpoint with your Hosts:"), run("slipway host list%s", operations.NamespaceFlag(cause.GetNamespace())),
+		advice("to change it, correct spec.topology.variables in the cluster's file and apply it, or edit the Cluster:"), a.edit(*cluster),
+	}
 }
 
 func (a Advisor) forDeletedReference(cause diagnosis.Problem) []Suggestion {

@@ -60,7 +60,7 @@ func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
 					return cluster.Status.ThroughSSH != (jumpingCluster(object) != "")
 				}, client.InNamespace(object.GetNamespace()))
 			}).WhenChanged(jumpingCluster),
-			engine.Watches(&hostsv1.Host{}, namedClusters).WhenChanged(func(host client.Object) string {
+			engine.Watches(&hostsv1.Host{}, clustersOfAddress).WhenChanged(func(host client.Object) string {
 				return fmt.Sprint(host.GetGeneration(), host.(*hostsv1.Host).Status.System.NodeAddress)
 			}),
 			engine.Watches(&hostsv1.HostMachine{}, forMachine).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }),
@@ -114,10 +114,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	return s, nil
 }
 
-// namedClusters returns all of the namespace, because a Host no longer names its cluster after its release.
-func namedClusters(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
+// clustersOfAddress returns the HostClusters that depend on the addresses of Hosts. It looks at the whole namespace, because a Host no longer names
+// its cluster after its release.
+func clustersOfAddress(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
 	return engine.KeysWhere(ctx, reader, &hostsv1.HostClusterList{}, func(cluster *hostsv1.HostCluster) bool {
-		return cluster.Spec.EndpointType == hostsv1.EndpointName
+		return cluster.Spec.EndpointType == hostsv1.EndpointName || !provisioned(cluster)
 	}, client.InNamespace(host.GetNamespace()))
 }
 

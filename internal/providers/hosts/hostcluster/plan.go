@@ -3,6 +3,7 @@
 package hostcluster
 
 import (
+	"fmt"
 	"time"
 
 	"k8s.io/utils/ptr"
@@ -50,6 +51,10 @@ func decide(s Snapshot) plan.Decision {
 	endpoint, problem := hosts.ChooseEndpoint(s.Cluster, object.Spec, s.Hosts, s.Earlier)
 	if problem != "" {
 		return plan.Block(hostsv1.InvalidEndpointReason, problem).RecheckAt(s.Now.Add(recheckInterval))
+	}
+	if awaited := hosts.AwaitedCarrier(s.Cluster, object.Spec, s.Hosts); awaited != "" {
+		message := fmt.Sprintf("waiting for the first check of Host %s, which may carry the virtual IP %s", awaited, endpoint.Host)
+		return plan.Wait("WaitingForHost", message).RecheckAt(s.Now.Add(recheckInterval))
 	}
 	if endpoint != object.Spec.ControlPlaneEndpoint {
 		return plan.Act("SettingEndpoint", "", hosts.PatchSpec(kind, object, "the Cluster needs host and port",
