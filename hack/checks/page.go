@@ -36,7 +36,7 @@ func (r runner) readPage(l *list, t table) (present, wanted string, _ error) {
 	return string(text), wanted, err
 }
 
-// withVerdicts rewrites the last cell of each row from the names that it has in backticks. Each required shard must stand in one.
+// withVerdicts rewrites the last cell of each row from the names that it has in backticks. Some row must name each required shard.
 func withVerdicts(page string, l *list, t table) (string, error) {
 	lines, named := strings.Split(page, "\n"), map[string]bool{}
 	inTable := false

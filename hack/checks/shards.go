@@ -18,7 +18,7 @@ const stepLimit = 90 * time.Minute
 
 // report is the end of a run of shards.
 type report struct {
-	// outcomes are those of this run. results also has those of the steps that passed earlier.
+	// outcomes belong to this run. results also has the tests of the steps that passed earlier.
 	outcomes []outcome
 	results  []result
 	rows     string
