@@ -138,7 +138,8 @@ func (l *managementLife) expectRunning(want installation) {
 	running, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", l.state().PID))
 	l.must(err)
 	program, err := filepath.EvalSymlinks(want.program)
-	if l.must(err); running != program {
+	l.must(err)
+	if running != program {
 		l.t.Fatalf("the management cluster runs %s; want %s", running, program)
 	}
 	agent, err := parts.HostAgentPart(want.nodeSources()).Inputs()

@@ -136,7 +136,8 @@ func TestPivotRotation(t *testing.T) {
 // renewKubeconfig replaces the administrator's file by one that lasts through the rotation.
 func (p hostsPivot) renewKubeconfig(oldAuthority []byte) {
 	eventually(p.t, reportTimeout, "the kubeconfig has both CAs", func() string {
-		if p.home = p.own.connectWorkload(p.home.key); bytes.Equal(p.home.restConfig(p.t).CAData, oldAuthority) {
+		p.home = p.own.connectWorkload(p.home.key)
+		if bytes.Equal(p.home.restConfig(p.t).CAData, oldAuthority) {
 			return "it is unchanged"
 		}
 		return ""
@@ -160,7 +161,8 @@ func (p hostsPivot) awaitRotation() {
 		})
 	}
 	got := p.own.slipway("rotate", "authorities", "prod", "--wait=16m")
-	if logf(p.t, "%s", got); got.exitCode != 0 {
+	logf(p.t, "%s", got)
+	if got.exitCode != 0 {
 		p.t.Fatal("the rotation has not ended")
 	}
 }
