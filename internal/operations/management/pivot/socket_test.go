@@ -32,7 +32,8 @@ func TestRolloutMustBePossible(t *testing.T) {
 	}
 	for _, test := range []struct{ annotation, class, want string }{
 		{"slipway.dev/update-strategy: InPlaceIfPossible", "", "<nil>"},
-		{"slipway.dev/update-strategy: InPlaceOnly", "", "kubectl annotate kubeadmcontrolplane home --overwrite 'slipway.dev/update-strategy=InPlaceIfPossible'"},
+		{"slipway.dev/update-strategy: InPlaceOnly", "",
+			"kubectl annotate kubeadmcontrolplane home --overwrite 'slipway.dev/update-strategy=InPlaceIfPossible'"},
 		{"slipway.dev/update-strategy: inplace", "", "set it to Replace"},
 		{"cluster.x-k8s.io/paused: ''", "", "slipway rollout resume"},
 		{"", "mine", "to extraMounts of their template in ClusterClass mine"},
