@@ -95,6 +95,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	}
 	if own, _ := pivot.FindOwn(ctx, m.client); own.Key == key { // only administrators may read that, and only they can renew the kubeconfig
 		p.println("%s", ownKubeconfigWarning(key))
+		p.println("If you miss these steps, pass /etc/kubernetes/admin.conf of the newest control plane to that command with --kubeconfig.")
 	}
 	t.noteWindow(ctx, m, key)
 	if t.windowNotice != "" {
@@ -126,7 +127,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 func ownKubeconfigWarning(key client.ObjectKey) string {
 	renew := shell.Command("slipway get kubeconfig %s%s --output-file FILE", key.Name, operations.NamespaceFlag(key.Namespace))
 	return fmt.Sprintf("Warning: Cluster %s manages itself, so step 3 also locks out the kubeconfig of this command, and ends its --wait. "+
-		"Replace that file in step 1 or 2 with: %s\nIf you miss that, use /etc/kubernetes/admin.conf of a new control plane.", key, renew)
+		"Replace that file in step 1 or 2 with: %s", key, renew)
 }
 
 func rotationRows(tree clustertree.Tree) [][]string {
