@@ -52,6 +52,11 @@ func newHostsPivot(t *testing.T, kubernetesVersion string, workers int) hostsPiv
 	return hostsPivot{pivotTest: p, pool: pool, file: file, shop: startShop(t, p.home)}
 }
 
+// spareAddress follows the second virtual IP, which the application has.
+func (p hostsPivot) spareAddress() string {
+	return netip.MustParseAddr(p.pool.network.SecondVirtualIP()).Next().String()
+}
+
 // TestPivotOnHosts follows a cluster that manages itself through an upgrade in place and the loss of a server. In the end the clusters move
 // back, and the hosts are as before.
 func TestPivotOnHosts(t *testing.T) {
@@ -82,8 +87,7 @@ func TestPivotOnHosts(t *testing.T) {
 	p.own.mustKubectl("", "wait", "host/"+name, "--for=condition=Reachable", "--timeout=3m")
 	p.own.mustSlipway("host", "release", name)
 	p.own.waitForHost(lost, hostsv1.HostAvailable)
-	endpoint := netip.MustParseAddr(pool.network.SecondVirtualIP()).Next().String() // the application has that address
-	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", talkTo, "--provider", "hosts", "--endpoint", endpoint,
+	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", talkTo, "--provider", "hosts", "--endpoint", p.spareAddress(),
 		"--worker-machine-count", "0", "--wait")
 	p.own.waitForCluster(keyOf("other"), 1, 0)
 
@@ -115,6 +119,8 @@ func TestPivotRotation(t *testing.T) {
 
 	p.own.expectRefusal(p.own.slipway("rotate", "authorities", "prod"), shopClaim, "moveWithRollouts")
 	p.file.replace("  updateStrategy:", "  volumes: {moveWithRollouts: true, allowOutage: true}\n  updateStrategy:")
+	taken := p.pool.network.SecondVirtualIP()
+	p.file.replace(taken, taken+"-"+p.spareAddress()) // for the Service of slipway check
 	p.file.apply("--wait=3m")
 	expectParts(t, p.own.slipway("rotate", "authorities", "prod").String(), "exit code 0", "manages itself", "slipway get kubeconfig prod --output-file")
 	p.renewKubeconfig(oldConfig.CAData)
