@@ -245,10 +245,7 @@ func runUntilClosed(ctx context.Context, closing *closer, options cli.Controller
 		return err
 	}
 	defer fleet.Close()
-	sharding, err := newSharding(ctx, mgr, options, func(owned func(engine.Key) bool) {
-		fleet.CloseOthers(owned)
-		connections.ForgetExcept(owned)
-	})
+	sharding, err := newSharding(ctx, mgr, options, fleet.CloseOthers, connections.ForgetExcept)
 	if err != nil {
 		return err
 	}
@@ -367,9 +364,11 @@ func reportReady(mgr manager.Manager, ready func()) error {
 	return nil
 }
 
-// newSharding shares the clusters with other processes; nil without --share. closeUnowned closes the connections to clusters
-// of other processes.
-func newSharding(ctx context.Context, mgr manager.Manager, options cli.ControllerOptions, closeUnowned func(owned func(engine.Key) bool)) (engine.Sharding, error) {
+// newSharding shares the clusters with other processes; nil without --share. The two functions close the servers of clusters that this
+// process does not own, and its connections to them.
+func newSharding(ctx context.Context, mgr manager.Manager, options cli.ControllerOptions,
+	closeUnowned, disconnectUnowned func(owned func(engine.Key) bool),
+) (engine.Sharding, error) {
 	if !options.Share {
 		return nil, nil
 	}
@@ -386,7 +385,8 @@ func newSharding(ctx context.Context, mgr manager.Manager, options cli.Controlle
 		return nil, err
 	}
 	shardManager := shards.NewManager(shards.Options{
-		Client: uncached, Cache: mgr.GetCache(), TableChanged: changed, CloseUnowned: closeUnowned, Name: roleName, Host: host, Log: options.Log.WithName("shards"),
+		Client: uncached, Cache: mgr.GetCache(), TableChanged: changed, CloseUnowned: closeUnowned, DisconnectUnowned: disconnectUnowned,
+		Name: roleName, Host: host, Log: options.Log.WithName("shards"),
 	})
 	if err := mgr.Add(shardManager); err != nil {
 		return nil, fmt.Errorf("add the shard manager: %w", err)

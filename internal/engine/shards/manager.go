@@ -45,9 +45,12 @@ type Options struct {
 	Client client.Client
 	// Cache finds the owners of objects.
 	Cache client.Reader
-	// CloseUnowned closes the connections to all clusters that this process does not own, before another
+	// CloseUnowned closes the servers of all clusters that this process does not own, before another
 	// process takes them over. The Manager calls it before it releases a shard and in each sync. May be nil.
 	CloseUnowned func(owned func(cluster client.ObjectKey) bool)
+	// DisconnectUnowned is the same for connections, but is called only after this process has lost a shard that it has worked on. The
+	// reconciles of a Host need the connection to a cluster of another shard, and would open it again after each sync. May be nil.
+	DisconnectUnowned func(owned func(cluster client.ObjectKey) bool)
 	// TableChanged triggers a sync when the assignments may have changed; may be nil.
 	TableChanged <-chan struct{}
 	// Name is the prefix of all objects by which the processes coordinate. Processes with different names
@@ -75,7 +78,9 @@ type Manager struct {
 	lastRenewal time.Time
 	expiryTimer *time.Timer
 	owned       map[int]*ownedShard
-	onAcquired  []func()
+	// used has the shards whose reconciles may have left connections.
+	used       map[*ownedShard]bool
+	onAcquired []func()
 }
 
 // observation is the last observed version of a lease, and the time since when it has not changed.
@@ -86,7 +91,7 @@ type observation struct {
 
 // NewManager returns a Manager without shards.
 func NewManager(options Options) *Manager {
-	return &Manager{options: options, observed: map[string]observation{}, owned: map[int]*ownedShard{}}
+	return &Manager{options: options, observed: map[string]observation{}, owned: map[int]*ownedShard{}, used: map[*ownedShard]bool{}}
 }
 
 // NeedLeaderElection returns false, because all processes reconcile.

@@ -26,7 +26,7 @@ func TestReleaseWaitsForReconciles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newTestManager(0)
 		open := true
-		m.options.CloseUnowned = func(owned func(client.ObjectKey) bool) { open = open && owned(client.ObjectKeyFromObject(demo)) }
+		m.options.DisconnectUnowned = func(owned func(client.ObjectKey) bool) { open = open && owned(client.ObjectKeyFromObject(demo)) }
 		shard := ForCluster(demo.Namespace, demo.Name)
 		idle := (shard + 1) % Count
 		reconcile, end, _ := m.Begin(t.Context(), demo)
@@ -41,6 +41,28 @@ func TestReleaseWaitsForReconciles(t *testing.T) {
 			t.Errorf("after the reconcile in shard %d the shards %v are released, connection open: %t", shard, released, open)
 		}
 	})
+}
+
+// The process that owns a Host reads the Nodes of a cluster that another process owns.
+func TestConnectionsCloseOnlyAfterALoss(t *testing.T) {
+	m, disconnects, closes := newTestManager(0), 0, 0
+	m.options.DisconnectUnowned = func(func(client.ObjectKey) bool) { disconnects++ }
+	m.options.CloseUnowned = func(func(client.ObjectKey) bool) { closes++ }
+	syncTwice := func(moment string, want int) {
+		t.Helper()
+		disconnects, closes = 0, 0
+		m.closeUnowned()
+		m.closeUnowned()
+		if disconnects != want || closes != 2 {
+			t.Errorf("%s, two syncs disconnect %d times and close the servers %d times; want %d and 2", moment, disconnects, closes, want)
+		}
+	}
+	_, end, _ := m.Begin(t.Context(), demo)
+	syncTwice("without a loss", 0)
+	m.dropAll("a test")
+	syncTwice("during the reconcile of a lost shard", 2)
+	end()
+	syncTwice("after that reconcile", 1)
 }
 
 // Processes that share clusters hold the lease of leader election together, and stop while another process

@@ -44,6 +44,7 @@ func (m *Manager) Begin(ctx context.Context, object client.Object) (context.Cont
 		return nil, nil, false
 	}
 	owned.reconciles++
+	m.used[owned] = true
 	m.mu.Unlock()
 	reconcile, cancel := context.WithCancelCause(context.WithValue(ctx, ownedShardKey{}, owned))
 	stop := context.AfterFunc(owned.ctx, func() { cancel(errNotOwned) })
@@ -109,6 +110,26 @@ func (m *Manager) closeUnowned() {
 	if m.options.CloseUnowned != nil {
 		m.options.CloseUnowned(m.OwnsCluster)
 	}
+	if m.takeLostShards() && m.options.DisconnectUnowned != nil {
+		m.options.DisconnectUnowned(m.OwnsCluster)
+	}
+}
+
+// takeLostShards reports whether this process has lost a shard that it has used. It reports that shard again until its reconciles have
+// ended, because they may still connect.
+func (m *Manager) takeLostShards() (lost bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for used := range m.used {
+		if m.owned[used.shard] == used {
+			continue
+		}
+		lost = true
+		if used.reconciles == 0 {
+			delete(m.used, used)
+		}
+	}
+	return lost
 }
 
 // elapsed returns the longer of the monotonic time and the wall-clock time. The former may stop while the
