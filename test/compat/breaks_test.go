@@ -5,6 +5,7 @@ package compat
 import (
 	"go/ast"
 	"go/parser"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -241,9 +242,69 @@ func TestRecordIsWhole(t *testing.T) {
 }
 
 func TestExceptionsCoverBreaks(t *testing.T) {
-	allowed := exceptions{all: []exception{{Broken: []string{"toys --times", "toys --with"}}}, used: map[string]bool{}}
+	allowed := newExceptions(exception{Broken: []string{"toys --times", "toys --with", "request to delete Toy a", "request to", "pol"}})
 	expect(t, allowed.excuse([]string{"toys --times is gone", "toys is gone"}), "toys is gone")
-	expect(t, allowed.unused(), "toys --with")
+	expect(t, allowed.excuse([]string{"request to delete Toy a: no", "request to delete Toy ab: no", "policy toys at 1: is new"}),
+		"request to delete Toy ab: no", "policy toys at 1: is new")
+	expect(t, allowed.unused(ofPrograms), "toys --with", "request to", "pol")
+	expect(t, allowed.unused(ofRequests))
+}
+
+func TestRefusalsNameTheirDestructiveResult(t *testing.T) {
+	request, policy := []string{"request to delete Toy a"}, []string{"policy toys at 1"}
+	for _, one := range []struct {
+		exception
+		valid bool
+	}{
+		{exception{Broken: request}, false},
+		{exception{Broken: request, RefusesNoMore: true}, false},
+		{exception{Broken: request, Prevents: "lost toys"}, true},
+		{exception{Broken: policy}, false},
+		{exception{Broken: policy, Prevents: "lost toys", RefusesNoMore: true}, false},
+		{exception{Broken: policy, Prevents: "lost toys"}, true},
+		{exception{Broken: policy, RefusesNoMore: true}, true},
+	} {
+		one.Reason = "It is better."
+		if err := one.validate(); (err == nil) != one.valid {
+			t.Errorf("%+v: %v", one, err)
+		}
+	}
+}
+
+func TestBreaksOfPolicies(t *testing.T) {
+	t.Parallel()
+	facts := func(replacements ...string) []fact {
+		return policyFacts(readObjects(t, filepath.Join("testdata", "toy-policy.yaml"), replacements...))
+	}
+	const policy, binding = "policy ValidatingAdmissionPolicy/toys: ", "policy ValidatingAdmissionPolicyBinding/toys: "
+	subjects := map[string]bool{}
+	for _, one := range []struct{ old, new, want string }{
+		{"the toy is wrong", "wrong toy", ""},
+		{"is too large", "does not fit", ""},
+		{"'hint'", "'advice'", ""},
+		{" > ", "   > ", ""},
+		{"[CREATE]", "[CREATE, UPDATE]", policy + "differs in matchConstraints"},
+		{"Ignore", "Fail", policy + "differs in failurePolicy"},
+		{"'admin'", "'root'", policy + "differs in condition others"},
+		{"'9'", "'8'", policy + "differs in variable limit"},
+		{"validations:", "validations:\n  - expression: 'false'", policy + "differs in validation " + digest("false")},
+		{"[Warn]", "[Deny]", binding + "differs in validationActions"},
+		{"{name: toys} # of the binding", "{name: more}", "policy ValidatingAdmissionPolicyBinding/more: is new"},
+	} {
+		var got []string
+		for _, message := range compare(t, otherPolicies, facts(), facts(one.old, one.new)) {
+			subject, difference, _ := strings.Cut(message, separator)
+			if subjects[subject] {
+				t.Errorf("one exception would cover two changes: %s", subject)
+			}
+			subjects[subject] = true
+			name, _, _ := strings.Cut(subject, " at ")
+			got = append(got, name+separator+difference)
+		}
+		if strings.Join(got, "\n") != one.want {
+			t.Errorf("%q instead of %q gives %q, want %q", one.new, one.old, got, one.want)
+		}
+	}
 }
 
 func TestChangesOfObjects(t *testing.T) {

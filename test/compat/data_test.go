@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,7 +39,7 @@ const (
 )
 
 // TestData starts the present program on recorded data directories and backups: all objects and clusters
-// have to continue unchanged, and no Machine is replaced.
+// have to continue unchanged, and no Machine is replaced. It also has to accept the requests that the recorded version accepted.
 func TestData(t *testing.T) {
 	t.Parallel()
 	programs.Binaries(t)
@@ -49,14 +50,25 @@ func TestData(t *testing.T) {
 	if !slices.Contains(recordedVersions(t, dataFolder, archiveSuffix), oldest) {
 		t.Fatalf("%s is not recorded", oldest)
 	}
+	allowed, replayed := readExceptions(t), &atomic.Int64{}
+	t.Cleanup(func() { // after the parallel tests; an exception may be for any version
+		if *record == "" && int(replayed.Load()) == len(recordedVersions(t, requestsFolder, archiveSuffix)) {
+			allowed.reportUnused(t, ofRequests)
+		}
+	})
 	eachVersion(t, dataFolder, archiveSuffix, func(t *testing.T, version string) {
 		t.Parallel()
-		testVersion(t, version)
+		testVersion(t, version, func(m *management, recorded []unstructured.Unstructured) {
+			if !slices.Contains(namesOnly, version) {
+				m.acceptsRequests(version, recorded, allowed)
+				replayed.Add(1)
+			}
+		})
 	})
 }
 
 // testVersion takes the directory and the backup in turn, because they have the same ports and addresses.
-func testVersion(t *testing.T, version string) {
+func testVersion(t *testing.T, version string, afterRestore func(*management, []unstructured.Unstructured)) {
 	folder := t.TempDir()
 	must(t, unpack(filepath.Join(dataFolder, version+archiveSuffix), folder))
 	var recorded []unstructured.Unstructured
@@ -87,6 +99,8 @@ func testVersion(t *testing.T, version string) {
 			m.slipway("restore", backupInside, "--key", keyInside)
 			m.up()
 			m.continues(recorded, copied)
+			m.hasOnlyShippedPolicies()
+			afterRestore(m, recorded)
 		})
 	}
 }

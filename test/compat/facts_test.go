@@ -5,13 +5,9 @@ package compat
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"sigs.k8s.io/yaml"
 )
 
 // A fact is one thing that users can rely on, such as a flag and its default.
@@ -26,6 +22,9 @@ const separator = ": "
 
 // Prefixes of the facts that other tests than TestPrograms compare.
 const fileSubject, outputSubject, momentSubject = "file ", "output of ", "moment "
+
+// Prefixes of the breaks that can be new refusals.
+const policySubject, requestSubject = "policy ", "request to "
 
 func (f fact) String() string {
 	if f.value == "" {
@@ -98,65 +97,4 @@ func lostSince(t *testing.T, path string, facts []fact) []string {
 // equal compares facts whose values have to stay the same.
 func equal(recorded, present map[string]string) ([]string, error) {
 	return lost(recorded, present), nil
-}
-
-// An exception allows intended breaks.
-type exception struct {
-	// Broken lists the beginnings of the breaks' messages.
-	Broken []string `json:"broken"`
-	// Reason explains the advantage for users.
-	Reason string `json:"reason"`
-}
-
-// exceptions records which exceptions were needed.
-type exceptions struct {
-	all  []exception
-	used map[string]bool
-}
-
-func readExceptions(t *testing.T) exceptions {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", "exceptions.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	read := exceptions{used: map[string]bool{}}
-	if err := yaml.UnmarshalStrict(text, &read.all); err != nil {
-		t.Fatalf("parse exceptions.yaml: %v", err)
-	}
-	for _, one := range read.all {
-		if len(one.Broken) == 0 || slices.Contains(one.Broken, "") || strings.TrimSpace(one.Reason) == "" {
-			t.Errorf("exceptions.yaml: %+v needs both broken and reason", one)
-		}
-	}
-	return read
-}
-
-// excuse returns the breaks that no exception covers.
-func (e exceptions) excuse(broken []string) []string {
-	return slices.DeleteFunc(slices.Clone(broken), func(message string) bool {
-		covered := false
-		for _, one := range e.all {
-			for _, beginning := range one.Broken {
-				if strings.HasPrefix(message, beginning) {
-					covered, e.used[beginning] = true, true
-				}
-			}
-		}
-		return covered
-	})
-}
-
-// unused returns the exceptions for TestPrograms that have no break.
-func (e exceptions) unused() []string {
-	var found []string
-	for _, one := range e.all {
-		for _, beginning := range one.Broken {
-			isPrefix := func(prefix string) bool { return strings.HasPrefix(beginning, prefix) }
-			if !e.used[beginning] && !slices.ContainsFunc([]string{fileSubject, outputSubject, momentSubject}, isPrefix) {
-				found = append(found, beginning)
-			}
-		}
-	}
-	return found
 }

@@ -24,7 +24,10 @@ import (
 var record = flag.String("record", "", "record this checkout under the given name of a version")
 
 // newest is the only version that -short checks.
-const newest = "b15d6c21"
+const newest = "9484a477"
+
+// namesOnly lists the versions whose recordings have the names of their policies, but neither expressions nor requests.
+var namesOnly = []string{"1c27470", "4cd976bc", "9059567f", "4f701502"}
 
 // patience limits each wait. Several management clusters may start at once on a busy machine.
 const patience = 10 * time.Minute

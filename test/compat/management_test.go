@@ -148,17 +148,20 @@ func readObjects(t *testing.T, path string, replacements ...string) (objects []*
 	}
 }
 
+func (m *management) discovery() *discovery.DiscoveryClient {
+	m.Helper()
+	asking, err := discovery.NewDiscoveryClientForConfig(m.config)
+	m.must(err)
+	return asking
+}
+
 // shortLived lists kinds whose objects the API server replaces.
 var shortLived = []string{"Event", "Lease", "Endpoints", "EndpointSlice", "ComponentStatus"}
 
 // objects returns all stored objects, except short-lived ones.
 func (m *management) objects() []unstructured.Unstructured {
 	m.Helper()
-	asking, err := discovery.NewDiscoveryClientForConfig(m.config)
-	if err != nil {
-		m.Fatal(err)
-	}
-	groups, err := asking.ServerPreferredResources()
+	groups, err := m.discovery().ServerPreferredResources()
 	if err != nil {
 		m.Fatal(err)
 	}

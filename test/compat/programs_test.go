@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/slipway-project/slipway/deploy"
@@ -59,6 +60,7 @@ func surfaces() []surface {
 		}, equal, false},
 		{"kinds.txt", func(t *testing.T) []fact { return ofDefinitions(t, kindFacts) }, equal, false},
 		{"schemas.txt", func(t *testing.T) []fact { return ofDefinitions(t, schemaFacts) }, narrower, true},
+		{policiesFile, func(t *testing.T) []fact { return policyFacts(shippedPolicies(t)) }, otherPolicies, false},
 	}
 }
 
@@ -113,6 +115,9 @@ func TestPrograms(t *testing.T) {
 	allowed, unchecked := readExceptions(t), len(recordedVersions(t, folder, ""))
 	eachVersion(t, folder, "", func(t *testing.T, version string) {
 		for _, one := range surfaces() {
+			if one.file == policiesFile && slices.Contains(namesOnly, version) {
+				continue
+			}
 			recorded, err := one.read(filepath.Join(folder, version, one.file))
 			must(t, err)
 			broken, err := one.broken(recorded, present[one.file])
@@ -124,9 +129,7 @@ func TestPrograms(t *testing.T) {
 		unchecked--
 	})
 	if unchecked == 0 { // an exception may be for any version
-		for _, beginning := range allowed.unused() {
-			t.Errorf("exceptions.yaml allows %q, which is not broken: remove it", beginning)
-		}
+		allowed.reportUnused(t, ofPrograms)
 	}
 	if t.Failed() {
 		t.Log("Keep what worked, or name the break in test/compat/testdata/exceptions.yaml with the reason why users are better off with it.")

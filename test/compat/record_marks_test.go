@@ -10,6 +10,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -61,6 +62,13 @@ func objectsOnHosts(t *testing.T) (objects []*unstructured.Unstructured) {
 	m.up()
 	m.addHosts()
 	m.addPolicy(hostsTeam)
+	m.await(func() error { // a move waits for this condition, and reportPause only changes an existing one
+		machine := typed[clusterv1.Machine](&m.list(clusterv1.MachineKind)[0])
+		if meta.FindStatusCondition(machine.Status.Conditions, clusterv1.PausedCondition) == nil {
+			return fmt.Errorf("Machine %s has no condition %s", machine.Name, clusterv1.PausedCondition)
+		}
+		return nil
+	})
 	for _, object := range m.objects() {
 		if object.GetNamespace() == hostsTeam && (isOurs(object) || object.GetKind() == "Secret") || object.GetKind() == "Namespace" {
 			objects = append(objects, &object)

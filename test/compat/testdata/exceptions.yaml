@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Breaks that are intended: how their messages begin, and why users are better off with them.
+#
+# A policy or a request is listed with all the text before the colon of its message, and its entry needs one more field:
+#
+#   prevents        the destructive result that the refused requests had. A harmless request has to stay accepted.
+#   refusesNoMore   true for a changed policy that refuses no request that worked before.
 
 - reason: A mistyped number of machines was worked off in full, until the process ran out of memory. What is stored above a maximum stays editable.
   broken:
@@ -122,3 +127,81 @@
   broken:
   - "clustersettings.config.slipway.dev v1alpha1.spec: new rule !has(self.loadBalancer) || has(self.loadBalancer.nodeAddresses) && "
   - "clustersettings.config.slipway.dev v1alpha1.spec.loadBalancer: new rule !has(self.nodeAddresses) || !self.nodeAddresses || !has(self.addresses)"
+
+- reason: These policies belong to the encryption of the Pod network and to load balancers on the addresses of nodes, which b15d6c21 lacks.
+  refusesNoMore: true
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-network-keys at d03347d0"
+  - "policy ValidatingAdmissionPolicy/slipway-node-addresses at 0cf5019e"
+  - "policy ValidatingAdmissionPolicy/slipway-node-addresses-proxy at 2cea88ff"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-network-keys at 485856fb"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-node-addresses at 8cfb40af"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-node-addresses-proxy at c5a4f1d1"
+
+- reason: The warnings know the new annotations, and the checks of a topology also spare a Cluster that waits for a class with min-healthy-seconds.
+  refusesNoMore: true
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-setting-warnings at 4aee2bb1"
+  - "policy ValidatingAdmissionPolicy/slipway-topology at 4ced04ac"
+  - "policy ValidatingAdmissionPolicy/slipway-topology-warnings at f581d79b"
+
+- reason: A namespace with a Host in use can be deleted after its clusters.
+  prevents: The deletion took the SSH key first, so the node on the Host could not be stopped, and kept running with its data and without an owner.
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-deletion-protection-hosts at f45f9ded"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-deletion-protection-hosts at 90d0f33b"
+  - "request to delete Namespace team-c"
+
+- reason: A running Cluster keeps its infrastructure and its control plane. A paused Cluster still takes other references.
+  prevents: The Cluster lost the objects that run it, and another control plane started an empty cluster in its place.
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-cluster-references at 1f8ece0c"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-cluster-references at e3de4938"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-a/configured"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-a/kept"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-b/canary"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-b/defaults"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-b/old"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-b/old-class"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-b/tuned"
+  - "request to change spec.controlPlaneRef.apiGroup of Cluster team-b/waiting"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-a/configured"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-a/kept"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-b/canary"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-b/defaults"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-b/old"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-b/old-class"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-b/tuned"
+  - "request to change spec.controlPlaneRef.kind of Cluster team-b/waiting"
+  - "request to change spec.controlPlaneRef.name of Cluster team-a/configured"
+  - "request to change spec.controlPlaneRef.name of Cluster team-a/kept"
+  - "request to change spec.controlPlaneRef.name of Cluster team-b/canary"
+  - "request to change spec.controlPlaneRef.name of Cluster team-b/defaults"
+  - "request to change spec.controlPlaneRef.name of Cluster team-b/old"
+  - "request to change spec.controlPlaneRef.name of Cluster team-b/old-class"
+  - "request to change spec.controlPlaneRef.name of Cluster team-b/tuned"
+  - "request to change spec.controlPlaneRef.name of Cluster team-b/waiting"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-a/configured"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-a/kept"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-b/canary"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-b/defaults"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-b/old"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-b/old-class"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-b/tuned"
+  - "request to change spec.infrastructureRef.apiGroup of Cluster team-b/waiting"
+  - "request to change spec.infrastructureRef.kind of Cluster team-a/configured"
+  - "request to change spec.infrastructureRef.kind of Cluster team-a/kept"
+  - "request to change spec.infrastructureRef.kind of Cluster team-b/canary"
+  - "request to change spec.infrastructureRef.kind of Cluster team-b/defaults"
+  - "request to change spec.infrastructureRef.kind of Cluster team-b/old"
+  - "request to change spec.infrastructureRef.kind of Cluster team-b/old-class"
+  - "request to change spec.infrastructureRef.kind of Cluster team-b/tuned"
+  - "request to change spec.infrastructureRef.kind of Cluster team-b/waiting"
+  - "request to change spec.infrastructureRef.name of Cluster team-a/configured"
+  - "request to change spec.infrastructureRef.name of Cluster team-a/kept"
+  - "request to change spec.infrastructureRef.name of Cluster team-b/canary"
+  - "request to change spec.infrastructureRef.name of Cluster team-b/defaults"
+  - "request to change spec.infrastructureRef.name of Cluster team-b/old"
+  - "request to change spec.infrastructureRef.name of Cluster team-b/old-class"
+  - "request to change spec.infrastructureRef.name of Cluster team-b/tuned"
+  - "request to change spec.infrastructureRef.name of Cluster team-b/waiting"
