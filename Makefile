@@ -165,7 +165,7 @@ e2e-long: checks ## run the long tests, or those of SHARD=name; continues after 
 	@bin/checks shards $(SHARD)
 e2e-hosts: SHARD = hosts hosts-care hosts-faults
 e2e-hosts: $(if $(RUN),from-images e2e,e2e-long) ## the shards on hosts
-e2e-pivot: SHARD = pivot pivot-hosts pivot-in-place
+e2e-pivot: SHARD = pivot pivot-hosts pivot-rotation
 e2e-pivot: $(if $(RUN),from-images e2e,e2e-long) ## the shards of clusters that manage themselves
 e2e-vm: SHARD = vm vm-host vm-wireguard
 e2e-vm: $(if $(RUN),test-vm,e2e-long) ## the shards in an emulated Debian 12
