@@ -165,8 +165,8 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 	if len(pending) > 0 {
 		barrierWaits.WithLabelValues(r.name).Inc()
 		pacer.starts.keepBusy(state.cluster, pacer.progressDebounce())
-		// The pause grows with the age of the write.
-		age := r.engine.now().Sub(pending[0].sentAt)
+		// The pause grows with the age of the write. A clock that was set back must not keep it at its minimum.
+		age := r.engine.now().Sub(pending[0].sentAt).Abs()
 		return reconcile.Result{RequeueAfter: min(max(age/10, 10*time.Millisecond), time.Second)}, nil
 	}
 

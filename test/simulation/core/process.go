@@ -280,7 +280,7 @@ func (p *Process) reconcile(t workItem) {
 	sim.Actor = Actor{Process: p, Controller: stepper.Name(), Kind: stepper.Kind().Kind, Key: t.key, StartedAt: sim.Now, ChangesSeen: maps.Clone(p.changesSeen)}
 	p.busy[t.stepper] = true
 	if sim.reconciles++; sim.reconciles > maxReconciles {
-		sim.ReportViolation(invariantBoundedWork, "%d reconciles in %s", sim.reconciles, sim.Now.Sub(sim.startedAt))
+		sim.ReportViolation(invariantBoundedWork, "%d reconciles in %s, the last by %s", sim.reconciles, sim.Now.Sub(sim.startedAt), sim.Actor)
 	}
 	depth := sim.Interleaved
 	defer func() {

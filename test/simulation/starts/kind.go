@@ -12,7 +12,12 @@ import (
 )
 
 // Kind describes these runs for the driver.
-var Kind = &core.Kind{Name: "starts", SeedsInCI: 12, Scenarios: scenarios, DrawRandom: drawSteps, Play: play}
+var Kind = &core.Kind{
+	Name: "starts", SeedsInCI: 12, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
+	Regressions: []uint64{
+		73, // after the clock was set back, controllers looked for their writes in a stale cache every 10 ms
+	},
+}
 
 func init() { core.AddSteps(startSteps) }
 
