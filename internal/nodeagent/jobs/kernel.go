@@ -29,11 +29,11 @@ var conntrackUsers = []string{
 // moduleDependencies are loaded with modules. Each precedes its own dependencies.
 var moduleDependencies = []string{"bridge", "stp", "llc", "nf_defrag_ipv4", "nf_defrag_ipv6"}
 
-// networkSysctls are changed by install, kube-proxy or CNI plugins. The order matters: a change of forwarding for all interfaces
-// also sets it for each one, and sets accept_redirects.
+// networkSysctls are changed by install, kube-proxy or CNI plugins, and send_redirects by the kernel's WireGuard. The order matters:
+// a change of forwarding for all interfaces also sets it for each one, and sets accept_redirects.
 var networkSysctls = []string{
 	"net/ipv4/ip_forward", "net/ipv4/conf/default/forwarding", "net/ipv4/conf/*/forwarding", "net/ipv4/conf/all/accept_redirects",
-	"net/ipv6/conf/all/forwarding", "net/ipv6/conf/*/forwarding",
+	"net/ipv6/conf/all/forwarding", "net/ipv6/conf/*/forwarding", "net/ipv4/conf/all/send_redirects",
 	"net/ipv4/conf/*/route_localnet", "net/ipv4/conf/all/arp_ignore", "net/ipv4/conf/all/arp_announce",
 	"net/ipv4/conf/all/rp_filter", "net/ipv4/conf/all/src_valid_mark", "net/bridge/bridge-nf-call-*",
 	"net/netfilter/nf_conntrack_tcp_timeout_established", "net/netfilter/nf_conntrack_tcp_timeout_close_wait",

@@ -3,6 +3,7 @@
 package jobs
 
 import (
+	"os"
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
@@ -17,6 +18,18 @@ func TestCleanUnloadsTheModulesForTheNameOfTheAPI(t *testing.T) {
 	if h.active[protocol.APIUnit] || !h.ran("unload nf_conntrack") || h.ran("unload overlay") {
 		t.Errorf("ran %q", h.commands)
 	}
+}
+
+func TestCleanUndoesTheEffectsOfWireGuard(t *testing.T) {
+	const redirects = "/proc/sys/net/ipv4/conf/all/send_redirects"
+	h := newTestHost(t)
+	h.write(map[string]string{redirects: "1\n"})
+	before := h.state()
+	h.must(h.Install())
+	h.write(map[string]string{redirects: "0\n"})
+	h.must(os.Mkdir(h.tree.At("/run/wireguard"), 0o755))
+	h.must(h.Clean())
+	h.expectState(before, "clean")
 }
 
 func TestInstallOnlyRaisesTheLimitsOfInotify(t *testing.T) {

@@ -29,8 +29,8 @@ var kubernetesFolders = []string{
 	"/run/slipway", "/run/kubeadm", "/run/cluster-api", "/var/lib/cloud/sem", "/var/lib/cloud/instance/sem", "/var/log/slipway-audit",
 }
 
-// mountedFolders are created for the Pods of the control plane and of kube-proxy, if the host lacks them.
-var mountedFolders = []string{"/etc/ssl/certs", "/lib/modules"}
+// mountedFolders are created for the Pods of the control plane, of kube-proxy and of the Pod network, if the host lacks them.
+var mountedFolders = []string{"/etc/ssl/certs", "/lib/modules", "/run/wireguard"}
 
 // shutdownDelayFile is the kubelet's setting for a graceful shutdown.
 const shutdownDelayFile = "/etc/systemd/logind.conf.d/99-kubelet.conf"
