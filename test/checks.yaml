@@ -272,6 +272,7 @@ shards:
   - {name: package, run: make test-vm RUN=TestStockDebian, tests: [test/vm TestStockDebian]}
 - name: vm-host
   required: true
+  markdown: true
   prepare: make binaries
   steps:
   - {name: host, run: make test-vm RUN=TestHost, tests: [test/vm TestHost]}
