@@ -19,10 +19,13 @@ import (
 )
 
 // A stop makes a Job fail, so tasks wait for its end. But a schedule must keep saving, and nobody watches it. A scheduled backup therefore
-// waits only for a while, and then freezes the Pods, which the Job survives. It stops the Job only if that has failed too.
+// waits only for a while, and then freezes the Pods, which the Job survives. It stops the Job only if that has failed twice.
 
 // jobTimeout is how long a task waits for a Job before it asks for a person.
 const jobTimeout = time.Hour
+
+// maxFreezes allows for a cause that passes, such as a lost connection.
+const maxFreezes = 2
 
 // isBatch is true for a Pod that runs to its end, and whose owner counts a stop as a failure.
 func isBatch(pod *corev1.Pod) bool {
@@ -77,11 +80,14 @@ func (s *state) allowedDelay() time.Duration {
 	return volumetasks.Interval(s.Policy.Spec.Backups.Schedule) / 2
 }
 
+// patience is how long a scheduled backup waits for a Job before each freeze, at least; 0 for other tasks.
+func (s *state) patience() time.Duration { return min(jobTimeout, s.allowedDelay()) }
+
 // freezeBesideJob changes the consistency in the record of a scheduled backup that has waited long enough for a Job.
 func (s *state) freezeBesideJob() {
-	pod, patience := s.runningJob(), min(jobTimeout, s.allowedDelay())
+	pod := s.runningJob()
 	mayFreeze := s.record.Consistency == storagev1.ConsistencyStop && s.record.FreezeProblem == ""
-	if pod != nil && mayFreeze && patience > 0 && s.waited() > patience {
+	if pod != nil && mayFreeze && s.patience() > 0 && s.waited() > s.patience() {
 		s.record.Consistency, s.record.Job = storagev1.ConsistencyFreeze, ownerOf(pod)
 	}
 }
@@ -93,24 +99,29 @@ func (s *state) returnToStop() *plan.Decision {
 		return nil
 	}
 	s.record.Consistency, s.record.Job, s.record.FreezeProblem = storagev1.ConsistencyStop, "", s.Job.Err
+	s.record.FailedFreezes++
 	return s.advance(volumetasks.Copying)
 }
 
-// awaitLastResort gives the Job all the time that the schedule can spare, and reports what follows.
+// awaitLastResort gives the Job all the time that the schedule can spare, reports what follows, and then tries the freeze again.
 func (s *state) awaitLastResort() *plan.Decision {
-	pod, deadline := s.runningJob(), lifecycle.Created(s.Task).Add(s.allowedDelay())
-	if pod == nil || s.record.FreezeProblem == "" {
+	pod := s.runningJob()
+	// A task that is late already must still leave time for its warning.
+	deadline := slices.MaxFunc([]time.Time{lifecycle.Created(s.Task).Add(s.allowedDelay()), s.record.Since.Add(s.patience())}, time.Time.Compare)
+	switch {
+	case pod == nil || s.record.FreezeProblem == "":
 		return nil
-	}
-	if s.allowedDelay() == 0 {
+	case s.allowedDelay() == 0:
 		return s.fail("%s", volumetasks.NoBackups(s.spec.ClusterName))
-	}
-	if s.Now.Before(deadline) {
-		return s.block("%s still uses the claim, and is stopped at %s unless it ends before, because a freeze has failed: %s",
+	case s.record.FailedFreezes >= maxFreezes:
+		s.record.Job = ownerOf(pod)
+		return nil
+	case s.Now.Before(deadline):
+		return s.block("%s still uses the claim, and is stopped at %s unless it ends before or a second freeze succeeds; the first has failed: %s",
 			ownerOf(pod), deadline.UTC().Format(time.RFC3339), s.record.FreezeProblem)
 	}
-	s.record.Job = ownerOf(pod)
-	return nil
+	s.record.Consistency, s.record.Job = storagev1.ConsistencyFreeze, ownerOf(pod)
+	return s.advance(volumetasks.Finishing)
 }
 
 // jobProblem is empty unless a backup was made in spite of a Job.

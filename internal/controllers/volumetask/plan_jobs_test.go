@@ -94,23 +94,46 @@ func TestFreezeSparesTheJob(t *testing.T) {
 	r.expectSavedBut(t, "the Pods were frozen instead of stopped, because Job dump did not end")
 }
 
+// failFreeze ends with the first pass of the stop that may follow.
+func (r *running) failFreeze(t *testing.T, problem string) {
+	t.Helper()
+	r.endJob(volumetasks.LastPass, problem)
+	r.advance(t, volumetasks.Copying, storagev1.ConsistencyStop)
+	r.expect(t, "Acting first pass")
+	r.endJob(volumetasks.FirstPass, "")
+}
+
+func TestPassingErrorOfALateFreezeStopsNoJob(t *testing.T) {
+	r := freezing(t)
+	r.Now = r.Now.Add(24 * time.Hour)
+	r.failFreeze(t, "the connection was lost")
+	r.Now = r.Now.Add(time.Hour - time.Second)
+	r.expect(t, "Blocked Job dump still uses the claim, and is stopped at 2027-01-02T02:00:01Z")
+	r.Now = r.Now.Add(time.Second)
+	r.advance(t, volumetasks.Finishing, storagev1.ConsistencyFreeze)
+	r.expect(t, "Acting transfer to the store")
+	r.endJob(volumetasks.LastPass, "")
+	r.advance(t, volumetasks.Cleaning, storagev1.ConsistencyFreeze)
+	r.expectSavedBut(t, "the Pods were frozen instead of stopped")
+}
+
 func TestJobIsStoppedOnlyAsTheLastResort(t *testing.T) {
 	for _, jobEnds := range []bool{true, false} {
 		r := freezing(t)
-		r.endJob(volumetasks.LastPass, "no room")
-		r.advance(t, volumetasks.Copying, storagev1.ConsistencyStop)
-		r.expect(t, "Acting first pass")
-		r.endJob(volumetasks.FirstPass, "")
+		r.failFreeze(t, "no room")
 		r.Now = r.Now.Add(10 * time.Hour)
-		r.expect(t, "Blocked Job dump still uses the claim, and is stopped at 2027-01-01T12:00:00Z unless it ends before, because a freeze has failed: no room")
+		r.expect(t, "Blocked Job dump still uses the claim, and is stopped at 2027-01-01T12:00:00Z unless it ends before or a second freeze succeeds; "+
+			"the first has failed: no room")
 		problem := ""
 		if jobEnds {
 			r.live.Pods = nil
+			r.expect(t, "run the first pass")
+			r.endJob(volumetasks.FirstPass, "")
 		} else {
-			r.Now, problem = r.Now.Add(time.Hour), "Job dump was stopped, because it did not end, and a freeze has failed: no room"
+			r.Now, problem = r.Now.Add(time.Hour), "Job dump was stopped, because it did not end, and a freeze has failed: still no room"
+			r.advance(t, volumetasks.Finishing, storagev1.ConsistencyFreeze)
+			r.failFreeze(t, "still no room")
 		}
-		r.expect(t, "run the first pass")
-		r.endJob(volumetasks.FirstPass, "")
 		r.advance(t, volumetasks.Stopping, storagev1.ConsistencyStop)
 		r.hold(t)
 		if !jobEnds {

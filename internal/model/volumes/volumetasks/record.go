@@ -88,9 +88,10 @@ type Record struct {
 
 	Consistency storagev1.Consistency `json:"consistency,omitempty"`
 	// Job names the owner of a Pod for whose end a scheduled backup has waited in vain, and which it freezes or stops. FreezeProblem is
-	// the cause for which it no longer tries a freeze.
+	// the cause of the last of its FailedFreezes.
 	Job           string `json:"job,omitempty"`
 	FreezeProblem string `json:"freezeProblem,omitempty"`
+	FailedFreezes int    `json:"failedFreezes,omitempty"`
 	// Saved is the time of the backup's data.
 	Saved time.Time `json:"saved,omitzero"`
 	// From is the backup of a restore.
