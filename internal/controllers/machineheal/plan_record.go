@@ -19,7 +19,8 @@ func write(m Machine, record healing.Record) []plan.Action {
 
 func (s state) fail(m Machine, cause string) []plan.Action {
 	record := m.record().At(healing.Failed, s.Now)
-	record.Detail, record.Interrupted = cause, m.record().Step == healing.Removing
+	// A member that is still listed was not removed by this rebuild, so a later removal is somebody else's.
+	record.Detail, record.Interrupted = cause, m.record().Step == healing.Removing && (m.Report == nil || s.memberOf(m).ID == 0)
 	return write(m, record)
 }
 

@@ -100,15 +100,27 @@ func TestRebuildContinuesAfterItsOwnRemoval(t *testing.T) {
 	for _, c := range []struct {
 		failedIn healing.Step
 		offFor   time.Duration
+		byUser   bool
 		want     string
-	}{{healing.Removing, time.Hour, begins}, {healing.Removing, limitPeriod, asks}, {healing.Joining, time.Hour, asks}} {
+	}{
+		{healing.Removing, time.Hour, false, begins}, {healing.Removing, limitPeriod, false, asks}, {healing.Joining, time.Hour, false, asks},
+		{healing.Removing, time.Hour, true, asks},
+	} {
 		s := damaged(3)
-		for _, m := range s.Machines {
-			m.Report.Etcd.Members = m.Report.Etcd.Members[1:]
+		remove := func() {
+			for _, m := range s.Machines {
+				m.Report.Etcd.Members = m.Report.Etcd.Members[1:]
+			}
+		}
+		if !c.byUser {
+			remove()
 		}
 		m := s.Machines[0]
 		m.Annotations[healing.RecordAnnotation] = records.Encode(healing.Record{ID: 1, Rebuild: true, Member: 1}.At(c.failedIn, s.Now))
 		operations := newState(s).fail(m, "the machine does not answer")[0].(plan.Patch).Operations
+		if c.byUser {
+			remove()
+		}
 		m.Annotations[healing.RecordAnnotation], s.Now = operations[len(operations)-1].Value.(string), s.Now.Add(c.offFor)
 		if got := strings.Join(strings.Fields(plan.Print(Plan(s), s.Now)), " "); !strings.Contains(got, c.want) {
 			t.Errorf("%s after a failure in %s, the plan lacks %q: %s", c.offFor, c.failedIn, c.want, got)
