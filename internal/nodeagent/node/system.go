@@ -22,7 +22,7 @@ import (
 const SearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // PlainLocale is in the environment of the programs that the agent and its units run. With the system's locale, flock would want a
-// decimal comma, and messages would be translated. Only the commands of users keep that locale.
+// decimal comma, and messages would be translated. Only the bootstrap and the commands of users keep that locale.
 const PlainLocale = "LC_ALL=C"
 
 // ErrKilled reports a program that a signal from outside has ended, as at a shutdown. Its work can be repeated.
