@@ -52,7 +52,7 @@ func TestFaultsDuringRollouts(t *testing.T) {
 	m.step("management process killed at random", func(t *testing.T) {
 		upgraded := make(chan result, 1)
 		newConnections, oneConnection := w.probeAPI(t), w.probeAPIConnection(t)
-		go func() { upgraded <- m.slipway("upgrade", "cluster", key.Name, "--to", talkTo, "--control-plane-only") }()
+		go func() { upgraded <- m.slipway("upgrade", "cluster", key.Name, "--to", talkTo) }()
 		for range 5 {
 			time.Sleep(time.Duration(2+rand.IntN(12)) * time.Second)
 			m.kill()

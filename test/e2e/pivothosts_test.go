@@ -35,12 +35,14 @@ type hostsPivot struct {
 	// file is applied to the cluster itself.
 	file *clusterFile
 	shop shop
+	// spare is no Host until addSpare.
+	spare *testhosts.Host
 }
 
 func newHostsPivot(t *testing.T, kubernetesVersion string, workers int) hostsPivot {
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c"}, {Name: "d", Bare: true}, {Name: "e"}}[:3+workers+1]
 	pool := newHostPool(t, hosts...)
-	pool.add(nil, hosts...)
+	pool.add(nil, hosts[:len(hosts)-1]...)
 	file := pool.productionFile(kubernetesVersion)
 	if workers > 0 {
 		const next = "    variables:\n"
@@ -49,7 +51,12 @@ func newHostsPivot(t *testing.T, kubernetesVersion string, workers int) hostsPiv
 	file.apply("--wait=9m")
 	p := newPivotTest(t, pool.managementCluster, "prod", workers)
 	file.management = p.own
-	return hostsPivot{pivotTest: p, pool: pool, file: file, shop: startShop(t, p.home)}
+	return hostsPivot{pivotTest: p, pool: pool, file: file, shop: startShop(t, p.home), spare: hosts[len(hosts)-1]}
+}
+
+func (p hostsPivot) addSpare() {
+	p.own.t.Helper()
+	p.own.mustSlipway(p.pool.addArguments(nil, p.spare)...)
 }
 
 // spareAddress follows the second virtual IP, which the application has.
@@ -57,8 +64,8 @@ func (p hostsPivot) spareAddress() string {
 	return netip.MustParseAddr(p.pool.network.SecondVirtualIP()).Next().String()
 }
 
-// TestPivotOnHosts follows a cluster that manages itself through an upgrade in place and the loss of a server. In the end the clusters move
-// back, and the hosts are as before.
+// TestPivotOnHosts follows a cluster that manages itself through an upgrade in place without a spare Host, and the loss of a server.
+// In the end the clusters move back, and the hosts are as before.
 func TestPivotOnHosts(t *testing.T) {
 	long.Case(t)
 	p := newHostsPivot(t, talkFrom, 1)
@@ -73,6 +80,7 @@ func TestPivotOnHosts(t *testing.T) {
 	p.updateControllers() // only now, because it would deliver the bundle that apply has to send
 	p.expectNoDeletion()
 
+	p.addSpare()
 	p.home.loadImage(t, "localhost:1/after-pivot:1")
 	p.file.replace("    controlPlane:\n", "    controlPlane:\n"+quickHealthCheck)
 	p.file.apply("--wait=3m")
@@ -105,6 +113,7 @@ func TestPivotRotation(t *testing.T) {
 	long.Case(t)
 	p := newHostsPivot(t, version, 0)
 	p.pivot()
+	p.addSpare()
 	p.home.loadImage(t, "localhost:1/after-pivot:1")
 	p.home.expectKeysOfClass(t)
 	oldConfig, oldPairs := p.home.restConfig(t), p.home.trustedPairs(t)
@@ -133,7 +142,7 @@ func TestPivotRotation(t *testing.T) {
 	p.home.expectFolders(t, 1)
 	p.home.testAllChecksPass(t) // metrics-server verifies the kubelets with the new CA
 	p.home.expectAddonsManaged(t)
-	// This is the way back for an administrator who has missed the renewal.
+	// An administrator who has missed the renewal gets access again in this way.
 	admin := testimages.File(t, p.home.mustExec(t, p.home.nodes(t)[0].Name, "cat /etc/kubernetes/admin.conf"))
 	p.own.mustSlipway("get", "kubeconfig", "prod", "--kubeconfig", admin, "--output-file", p.kubeconfig())
 	p.own.mustSlipway("why", "cluster", "prod")
