@@ -145,6 +145,7 @@ shards:
   prepare: make images
   e2e: [TestTotalLossSameAddresses, TestTotalLossOtherAddresses]
 - name: workloads
+  required: true
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
 - {name: volumes, required: true, prepare: make images from-images, e2e: [TestVolumeRollouts, TestVolumeRestores]}
