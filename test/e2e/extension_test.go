@@ -27,7 +27,9 @@ func (m *managementCluster) useExtensionAsPod(node string) {
 	m.t.Setenv("EXTENSION_LOG", "/dev/stdout")
 	m.importManager(buildPinned(m.t, "manager", "test/upstream/manager", "."), "registry.invalid/test:v0.1.0", node)
 	m.mustSlipway("provider", "install", "../upstream/classes/testdata/extension.yaml", "--arg=--webhook-host=")
-	m.mustKubectl("", "wait", "extensionconfig/test", "--for=condition=Discovered", "--timeout=90s")
+	if got := m.kubectl("", "wait", "extensionconfig/test", "--for=condition=Discovered", "--timeout=90s"); got.exitCode != 0 {
+		m.t.Fatalf("%s%s%s", got, m.kubectl("", "get", "extensionconfig/test", "-o", "yaml").stdout, m.kubectl("", "get", "pods", "-A").stdout)
+	}
 	m.mustKubectl("", "apply", "-f", filepath.Join(repoRoot, "examples/class/docker.yaml"))
 	m.mustKubectl("", "patch", "clusterclass/small", "--type=json", "-p", externalPatch)
 	m.expectOutput("describe class small", "greeting")
