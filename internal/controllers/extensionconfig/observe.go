@@ -60,8 +60,9 @@ func readAuthority(ctx context.Context, reader engine.Reader, config *runtimev1.
 	if namespace == "" || name == "" {
 		return nil, errors.New("write it as NAMESPACE/NAME")
 	}
+	// An extension that is installed again has a new authority under the same name.
 	secret := &corev1.Secret{}
-	switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: namespace, Name: name}, secret); {
+	switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: namespace, Name: name}, secret, engine.Fresh()); {
 	case apierrors.IsForbidden(err) && len(current) > 0: // the controllers are limited to other namespaces
 		return current, nil
 	case err != nil:
