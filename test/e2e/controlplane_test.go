@@ -18,6 +18,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	workloadapi "github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // rolloutTimeout bounds the replacement of three control-plane machines.
@@ -151,7 +152,7 @@ func (w *workloadCluster) etcdLeader(t *testing.T) string {
 func (w *workloadCluster) killMachine(t *testing.T, machine string) {
 	t.Helper()
 	name := w.containerName(t, machine)
-	if _, err := w.management.engine.ContainerRemove(t.Context(), name, dockerclient.ContainerRemoveOptions{Force: true, RemoveVolumes: true}); err != nil {
+	if err := testhosts.Remove(t.Context(), name); err != nil {
 		t.Fatal(err)
 	}
 	logf(t, "killed Machine %s (container %s)", machine, name)

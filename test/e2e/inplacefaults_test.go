@@ -10,12 +10,11 @@ import (
 	"testing"
 	"time"
 
-	dockerclient "github.com/moby/moby/client"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/test/long"
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 const onlyWorkers = "test ! -e /etc/kubernetes/admin.conf || exit 0; "
@@ -65,8 +64,7 @@ func (w *workloadCluster) testKilledUpdates(t *testing.T) {
 			case node == nodes[2].Name && record.Step == inplace.Updating && len(reboots) > 0:
 				script := fmt.Sprintf(`timeout 60 sh -c 'until grep -qs "^%s" %s/detail; do sleep 0.05; done'`, reboots[0], access.UpdateFolder)
 				if _, err := w.exec(t, node, script); err == nil {
-					_, err := m.engine.ContainerKill(t.Context(), node, dockerclient.ContainerKillOptions{})
-					m.must(err)
+					m.must(testhosts.Kill(t.Context(), node))
 					reboots = reboots[1:]
 				}
 			}

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	dockerclient "github.com/moby/moby/client"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/test/long"
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // pivotTest has the management cluster of slipway up, and its cluster home with three control planes, which manages itself as own.
@@ -222,7 +222,7 @@ func TestPivot(t *testing.T) {
 	last.mustSlipway("backup", "key", key)
 	last.mustSlipway("backup", file, "--kubeconfig", p.kubeconfig())
 	for _, node := range p.home.nodes(t)[:2] {
-		if _, err := last.engine.ContainerRemove(t.Context(), node.Name, dockerclient.ContainerRemoveOptions{Force: true}); err != nil {
+		if err := testhosts.Remove(t.Context(), node.Name); err != nil {
 			t.Fatal(err)
 		}
 	}

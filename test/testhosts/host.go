@@ -119,7 +119,7 @@ func (h *Host) Run(ctx context.Context, script string) (string, error) {
 
 // PowerOff ends all processes at once. The disks stay.
 func (h *Host) PowerOff(ctx context.Context) error {
-	if _, err := docker(ctx, nil, "kill", h.container()); err != nil {
+	if err := Kill(ctx, h.container()); err != nil {
 		return err
 	}
 	_, err := docker(ctx, nil, "wait", h.container())
@@ -138,10 +138,7 @@ func (h *Host) Reinstall(ctx context.Context) error {
 }
 
 // Destroy removes the host with its disks.
-func (h *Host) Destroy(ctx context.Context) error {
-	_, err := docker(ctx, nil, "rm", "--force", "--volumes", h.container())
-	return err
-}
+func (h *Host) Destroy(ctx context.Context) error { return Remove(ctx, h.container()) }
 
 // StayOff makes the next reboot leave the host off. The result waits for that, and switches it on.
 func (h *Host) StayOff(ctx context.Context) (powerOn func() error, err error) {
