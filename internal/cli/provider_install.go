@@ -32,6 +32,9 @@ type providerFlags struct {
 	yes           bool
 }
 
+// webhookDelay is the time in which a running provider must get calls. It covers kube-proxy's period of 30 seconds.
+const webhookDelay = 40 * time.Second
+
 const providerInstallHelp = `Install a provider from its published components, and wait until it is ready. NAME is that of
 clusterctl, such as aws, aws:v2.13.0 or bootstrap-talos; without a version it means the highest release
 whose contract Slipway supports.
@@ -127,8 +130,16 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 		if err := waitForProvider(ctx, installer, prepared, flags.timeout, p); err != nil {
 			return err
 		}
+		unreached := installer.AwaitWebhooks(ctx, prepared.Components, min(flags.timeout, webhookDelay))
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
 		p.done("")
 		state = "is ready."
+		if unreached != nil { // no error, because a webhook may also fail only for the empty object of the probe
+			fmt.Fprintf(t.err, "Warning: the API server cannot call a webhook of the provider, so it may refuse its objects: %s\n", terminal.EscapeLine(unreached.Error()))
+			state = "runs; check its log, and that the API server can reach its webhook."
+		}
 	}
 	if prepared.Previous != "" && prepared.Previous != prepared.Version {
 		state = "has replaced " + prepared.Previous + " and " + state
