@@ -137,7 +137,7 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 		p.done("")
 		state = "is ready."
 		if unreached != nil { // no error, because a webhook may also fail only for the empty object of the probe
-			fmt.Fprintf(t.err, "Warning: the API server cannot call a webhook of the provider, so it may refuse its objects: %s\n", terminal.EscapeLine(unreached.Error()))
+			fmt.Fprintf(t.err, "Warning: the API server may refuse the provider's objects: %s\n", terminal.EscapeLine(unreached.Error()))
 			state = "runs; check its log, and that the API server can reach its webhook."
 		}
 	}

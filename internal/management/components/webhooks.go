@@ -19,7 +19,8 @@ func (i Installer) AwaitWebhooks(ctx context.Context, c *Components, limit time.
 	left := c.ofKind(crdKind)
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(context.Context) (bool, error) {
 		for ; len(left) > 0; left = left[1:] {
-			if failure = i.probeWebhooks(ctx, left[0], c.Namespace); failure != nil {
+			failure = i.probeWebhooks(ctx, left[0], c.Namespace)
+			if failure != nil {
 				return false, nil
 			}
 		}
