@@ -4,9 +4,12 @@ package components
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -32,7 +35,7 @@ func (i Installer) AwaitWebhooks(ctx context.Context, c *Components, limit time.
 	return failure
 }
 
-// probeWebhooks creates an empty object in a dry run. Only a failed call has the reason InternalError; a refusal is an answer.
+// probeWebhooks creates an empty object in a dry run. A refusal is an answer; a failed call and a lost request are none.
 func (i Installer) probeWebhooks(ctx context.Context, crd *unstructured.Unstructured, namespace string) error {
 	mapping, err := i.Client.RESTMapper().RESTMapping(definedKind(crd))
 	if err == nil {
@@ -42,8 +45,19 @@ func (i Installer) probeWebhooks(ctx context.Context, crd *unstructured.Unstruct
 		probe.SetName("slipway-probe")
 		err = i.Client.Create(ctx, probe, client.DryRunAll)
 	}
-	if apierrors.ReasonForError(err) == metav1.StatusReasonInternalError {
-		return err
+	if meta.IsNoMatchError(err) || isRefusal(err) { // a CRD may serve no version
+		return nil
 	}
-	return nil
+	return err
+}
+
+// isRefusal reads the reason and not the code, because a webhook can refuse with the code 500.
+func isRefusal(err error) bool {
+	var answer apierrors.APIStatus
+	return errors.As(err, &answer) && !slices.Contains(unansweredReasons, answer.Status().Reason)
+}
+
+var unansweredReasons = []metav1.StatusReason{
+	metav1.StatusReasonInternalError, metav1.StatusReasonTimeout, metav1.StatusReasonServerTimeout,
+	metav1.StatusReasonServiceUnavailable, metav1.StatusReasonTooManyRequests,
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/slipway-project/slipway/test/eventually"
@@ -62,4 +64,10 @@ func TestAwaitWebhooks(t *testing.T) {
 	if err := s.AwaitWebhooks(t.Context(), rack, time.Minute); err != nil || !started.Load() {
 		t.Errorf("got %v, and started=%t; want to wait for the webhook, whose refusal is an answer", err, started.Load())
 	}
+
+	webhook.Close()
+	lost := s.Installer
+	lost.Client, err = client.New(&rest.Config{Host: webhook.URL}, client.Options{Mapper: s.Client.RESTMapper()})
+	must(t, err)
+	expectError(t, lost.AwaitWebhooks(t.Context(), rack, time.Second), "connection refused")
 }
