@@ -5,12 +5,12 @@ package components
 import (
 	"context"
 	"errors"
-	"slices"
+	"net/http"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,12 +20,15 @@ import (
 // A Deployment is available before its Service forwards to the Pod, and often before the webhook listens.
 func (i Installer) AwaitWebhooks(ctx context.Context, c *Components, limit time.Duration) (failure error) {
 	left := c.ofKind(crdKind)
-	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(context.Context) (bool, error) {
+	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(ctx context.Context) (bool, error) {
 		for ; len(left) > 0; left = left[1:] {
-			failure = i.probeWebhooks(ctx, left[0], c.Namespace)
-			if failure != nil {
+			if err := i.probeWebhooks(ctx, left[0], c.Namespace); err != nil {
+				if failure == nil || apierrors.IsInternalError(err) { // a probe that the limit cuts off says less than the one before
+					failure = err
+				}
 				return false, nil
 			}
+			failure = nil
 		}
 		return true, nil
 	})
@@ -51,13 +54,16 @@ func (i Installer) probeWebhooks(ctx context.Context, crd *unstructured.Unstruct
 	return err
 }
 
-// isRefusal reads the reason and not the code, because a webhook can refuse with the code 500.
+// isRefusal has only the API server's text to tell the answer of a webhook from a failed call: both can have the code 500.
+// A provider answers "not found" for the kinds that its feature gates switch off, as that for AWS does by default.
 func isRefusal(err error) bool {
 	var answer apierrors.APIStatus
-	return errors.As(err, &answer) && !slices.Contains(unansweredReasons, answer.Status().Reason)
-}
-
-var unansweredReasons = []metav1.StatusReason{
-	metav1.StatusReasonInternalError, metav1.StatusReasonTimeout, metav1.StatusReasonServerTimeout,
-	metav1.StatusReasonServiceUnavailable, metav1.StatusReasonTooManyRequests,
+	if !errors.As(err, &answer) {
+		return false
+	}
+	status := answer.Status()
+	if status.Code < http.StatusInternalServerError {
+		return status.Code != http.StatusTooManyRequests
+	}
+	return strings.Contains(status.Message, "denied the request") || strings.Contains(status.Message, "could not find the requested resource")
 }

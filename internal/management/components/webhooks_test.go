@@ -40,13 +40,17 @@ func TestAwaitWebhooks(t *testing.T) {
 	rack, err := Parse([]byte(text), Source{}, lookup)
 	must(t, err)
 
-	var started atomic.Bool
+	var started, switchedOff atomic.Bool
 	refusal := &admission.Webhook{Handler: admission.HandlerFunc(func(context.Context, admission.Request) admission.Response {
 		return admission.Errored(http.StatusInternalServerError, errors.New("it has no spec"))
 	})}
 	webhook := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !started.Load() {
 			panic(http.ErrAbortHandler)
+		}
+		if switchedOff.Load() {
+			http.NotFound(w, r)
+			return
 		}
 		refusal.ServeHTTP(w, r)
 	}))
@@ -63,6 +67,11 @@ func TestAwaitWebhooks(t *testing.T) {
 	defer time.AfterFunc(time.Second, func() { started.Store(true) }).Stop()
 	if err := s.AwaitWebhooks(t.Context(), rack, time.Minute); err != nil || !started.Load() {
 		t.Errorf("got %v, and started=%t; want to wait for the webhook, whose refusal is an answer", err, started.Load())
+	}
+
+	switchedOff.Store(true)
+	if err := s.AwaitWebhooks(t.Context(), rack, 5*time.Second); err != nil {
+		t.Errorf("got %v; a provider that does not serve a kind has answered too", err)
 	}
 
 	webhook.Close()
