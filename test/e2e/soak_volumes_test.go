@@ -29,6 +29,25 @@ func (s *soak) backUp() volumetasks.Backup {
 	return list[0]
 }
 
+// awaitBackupAfter waits for the success of a task that began after a time.
+func (s *soak) awaitBackupAfter(began time.Time) {
+	s.poll(taskTimeout, "the policy has saved the database", func() string {
+		tasks := &storagev1.VolumeTaskList{}
+		s.must(s.api.List(s.t.Context(), tasks))
+		problem := "no task has begun"
+		for _, task := range tasks.Items {
+			if !task.CreationTimestamp.After(began) {
+				continue
+			}
+			if volumetasks.Step(task.Status.Step) == volumetasks.Succeeded {
+				return ""
+			}
+			problem = describeTask(&task)
+		}
+		return problem
+	})
+}
+
 // undisturbed expects that an action leaves the Pods of the application and their containers as they are, and nothing else behind.
 func undisturbed(action soakAction) soakAction {
 	return func(s *soak, host *testhosts.Host) {
