@@ -16,7 +16,8 @@ const module = "github.com/slipway-project/slipway"
 func goMounts(t *testing.T) []string {
 	t.Helper()
 	clone := t.TempDir()
-	onHost(t, "git", "clone", "--quiet", "--bare", "../..", clone)
+	// A local clone would keep the paths of repositories from which the checkout borrows objects, and the machine lacks those.
+	onHost(t, "git", "clone", "--quiet", "--bare", "--no-local", "../..", clone)
 	// Go finds a commit only on a branch, and a checkout can have none.
 	onHost(t, "git", "--git-dir", clone, "update-ref", "refs/heads/served", onHost(t, "git", "rev-parse", "HEAD"))
 	return []string{
