@@ -54,7 +54,7 @@ func (i Installer) probeWebhooks(ctx context.Context, crd *unstructured.Unstruct
 	return err
 }
 
-// isRefusal has only the API server's text to tell the answer of a webhook from a failed call: both can have the code 500.
+// isRefusal reads the API server's message, because a webhook's answer and a failed call can both have the code 500.
 // A provider answers "not found" for the kinds that its feature gates switch off, as that for AWS does by default.
 func isRefusal(err error) bool {
 	var answer apierrors.APIStatus
