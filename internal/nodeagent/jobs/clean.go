@@ -5,7 +5,6 @@ package jobs
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -201,30 +200,4 @@ func (h *Host) removeNamespaces(r *record, namespaces []string) error {
 		return err
 	}
 	return h.tree.Remove(namespaceFolder)
-}
-
-// removeCgroups removes the kubelet's slices. With cgroup v1, systemd leaves their folders in the hierarchies that it does not manage.
-func (h *Host) removeCgroups() error {
-	if err := h.stopUnits("kubepods.slice"); err != nil {
-		return err
-	}
-	var groups []string
-	for _, pattern := range []string{"kubepods", "kubepods.slice", "*/kubepods", "*/kubepods.slice"} {
-		for _, top := range h.tree.Glob("/sys/fs/cgroup/" + pattern) {
-			_ = filepath.WalkDir(h.tree.At(top), func(path string, entry fs.DirEntry, err error) error {
-				if err == nil && entry.IsDir() {
-					groups = append(groups, path)
-				}
-				return nil
-			})
-		}
-	}
-	for _, group := range slices.Backward(groups) {
-		_ = syscall.Rmdir(group) // an empty group that remains has no effect
-	}
-	var err error
-	for _, path := range h.tree.Glob("/run/systemd/system.control/kubepods*") {
-		err = errors.Join(err, h.tree.RemoveAll(path, nil))
-	}
-	return err
 }

@@ -107,9 +107,22 @@ func (h *Host) killContainers() error {
 		return p.isInPod(systemdGroups) || slices.Contains(shims, parent)
 	}
 	return inOrder(
-		func() error { return h.killAll(isContainer) },
+		func() error { return h.killAndThaw(isContainer) },
 		func() error {
-			return h.killAll(func(p process) bool { return p.isInstalled() || p.isInPod(systemdGroups) })
+			return h.killAndThaw(func(p process) bool { return p.isInstalled() || p.isInPod(systemdGroups) })
 		},
 	)
+}
+
+// killAndThaw is killAll for a match that includes all Pods. It thaws them only after the signal, so that a frozen Pod does not write again.
+func (h *Host) killAndThaw(match func(process) bool) error {
+	n, signalled := h.asNode(), false
+	n.Kill(func() []int {
+		if signalled {
+			h.thawPods()
+		}
+		signalled = true
+		return h.processes(match)
+	})
+	return n.Err
 }

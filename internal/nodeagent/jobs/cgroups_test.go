@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jobs
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
+)
+
+func TestKillingEndsFrozenContainers(t *testing.T) {
+	if os.Getenv("SLIPWAY_TEST_NETNS") != "1" {
+		t.Skip("SLIPWAY_TEST_NETNS=1 is not set: the test creates cgroups and needs root")
+	}
+	const pod, container = "/kubepods.slice/pod.slice", "/kubepods.slice/pod.slice/container.scope"
+	for by, frozen := range map[string]string{"runc": container, "a backup": pod} {
+		t.Run("frozen by "+by, func(t *testing.T) {
+			host := fmt.Sprint("/slipway-test-", os.Getpid())
+			freezer := cgroupFolder + "/freezer" + host
+			if os.Mkdir(freezer, 0o700) != nil {
+				t.Skip("this host has no freezer of cgroup v1")
+			}
+			const other = "/system.slice"
+			t.Cleanup(func() { shell(t, "find "+freezer+" -depth -type d -delete") })
+			shell(t, fmt.Sprintf("mkdir -p %[1]s%[2]s %[1]s%[3]s; echo FROZEN >%[1]s%[3]s/freezer.state", freezer, container, other))
+			sleeper := exec.Command("sleep", "600")
+			if err := sleeper.Start(); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() {
+				_ = sleeper.Process.Kill()
+				shell(t, "echo THAWED >"+freezer+frozen+"/freezer.state")
+				_ = sleeper.Wait()
+			})
+			pid := sleeper.Process.Pid
+			shell(t, fmt.Sprintf("echo %d >%s/cgroup.procs; echo FROZEN >%s/freezer.state", pid, freezer+container, freezer+frozen))
+			state := func(group string) string { return undo.Tree{Root: freezer}.Text(group + "/freezer.state") }
+			for state(container) != "FROZEN\n" {
+				time.Sleep(time.Millisecond)
+			}
+
+			// The host has this one process, and its hierarchy starts at the test's cgroup.
+			h := &Host{tree: undo.Tree{Root: t.TempDir()}, system: linux{}}
+			shell(t, fmt.Sprintf(`cd %[1]s; mkdir -p proc/1 .%[2]s; ln -s /proc/%[3]d proc/; ln -s %[4]s .%[2]s/freezer
+sed -n 's|:freezer:.*|:freezer:%[5]s|p' /proc/self/cgroup >proc/1/cgroup`, h.tree.Root, cgroupFolder, pid, freezer, host))
+			all := func(process) bool { return true }
+			if found := h.processes(all); !slices.Equal(found, []int{pid}) {
+				t.Fatalf("the host has the processes %v, want %d", found, pid)
+			}
+			if err := h.killContainers(); err != nil || len(h.processes(all)) > 0 {
+				t.Errorf("the processes %v remain, with the error %v", h.processes(all), err)
+			}
+			if state(other) != "FROZEN\n" {
+				t.Errorf("a cgroup outside the Pods is now %s", state(other))
+			}
+		})
+	}
+}
