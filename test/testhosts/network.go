@@ -196,13 +196,17 @@ func (n *Network) label() string { return containers.LabelManagementCluster + "=
 func (n *Network) Remove() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	var errs []error
-	for _, commands := range [][2]string{{"ps --all", "rm --force --volumes"}, {"network ls", "network rm"}} {
-		found, err := docker(ctx, nil, append(strings.Fields(commands[0]), "--quiet", "--filter", "label="+n.label())...)
-		if found != "" {
-			_, err = docker(ctx, nil, strings.Fields(commands[1]+" "+found)...)
-		}
-		errs = append(errs, err)
+	found, err := docker(ctx, nil, "ps", "--all", "--quiet", "--filter", "label="+n.label())
+	hosts := strings.Fields(found)
+	errs := make([]error, len(hosts))
+	var removals sync.WaitGroup
+	for i, host := range hosts {
+		removals.Go(func() { errs[i] = Remove(ctx, host) })
 	}
-	return errors.Join(errs...)
+	removals.Wait()
+	errs = append(errs, err)
+	if found, err = docker(ctx, nil, "network", "ls", "--quiet", "--filter", "label="+n.label()); found != "" {
+		_, err = docker(ctx, nil, strings.Fields("network rm "+found)...)
+	}
+	return errors.Join(append(errs, err)...)
 }
