@@ -30,7 +30,7 @@ func (h *Host) podCgroups(hierarchies string) (groups []string) {
 // when it starts a container, which stays frozen if runc is killed then.
 func (h *Host) thawPods() {
 	for _, group := range h.podCgroups(cgroupFolder + "/freezer") {
-		_ = os.WriteFile(group+"/freezer.state", []byte("THAWED"), 0o644) // the caller looks whether the processes have ended
+		_ = os.WriteFile(group+"/freezer.state", []byte("THAWED"), 0o644) // the caller checks whether the processes have ended
 	}
 }
 
