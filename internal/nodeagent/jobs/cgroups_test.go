@@ -7,11 +7,26 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"sync"
+	"syscall"
 	"testing"
-	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
+	"github.com/slipway-project/slipway/test/eventually"
 )
+
+// watchedSignals is the real system, with a call before each signal.
+type watchedSignals struct {
+	linux
+	before func()
+}
+
+func (w watchedSignals) signal(pid int, signal syscall.Signal) {
+	w.before()
+	w.linux.signal(pid, signal)
+}
 
 func TestKillingEndsFrozenContainers(t *testing.T) {
 	if os.Getenv("SLIPWAY_TEST_NETNS") != "1" {
@@ -22,7 +37,7 @@ func TestKillingEndsFrozenContainers(t *testing.T) {
 		t.Run("frozen by "+by, func(t *testing.T) {
 			host := fmt.Sprint("/slipway-test-", os.Getpid())
 			freezer := cgroupFolder + "/freezer" + host
-			if os.Mkdir(freezer, 0o700) != nil {
+			if unix.Access(cgroupFolder+"/freezer/tasks", unix.W_OK) != nil {
 				t.Skip("this host has no freezer of cgroup v1")
 			}
 			const other = "/system.slice"
@@ -40,12 +55,12 @@ func TestKillingEndsFrozenContainers(t *testing.T) {
 			pid := sleeper.Process.Pid
 			shell(t, fmt.Sprintf("echo %d >%s/cgroup.procs; echo FROZEN >%s/freezer.state", pid, freezer+container, freezer+frozen))
 			state := func(group string) string { return undo.Tree{Root: freezer}.Text(group + "/freezer.state") }
-			for state(container) != "FROZEN\n" {
-				time.Sleep(time.Millisecond)
-			}
+			isFrozen := func() bool { return state(container) == "FROZEN\n" }
+			eventually.True(t, "the container is frozen", isFrozen)
+			frozenAtSignal := sync.OnceValue(isFrozen)
 
 			// The host has this one process, and its hierarchy starts at the test's cgroup.
-			h := &Host{tree: undo.Tree{Root: t.TempDir()}, system: linux{}}
+			h := &Host{tree: undo.Tree{Root: t.TempDir()}, system: watchedSignals{before: func() { frozenAtSignal() }}}
 			shell(t, fmt.Sprintf(`cd %[1]s; mkdir -p proc/1 .%[2]s; ln -s /proc/%[3]d proc/; ln -s %[4]s .%[2]s/freezer
 sed -n 's|:freezer:.*|:freezer:%[5]s|p' /proc/self/cgroup >proc/1/cgroup`, h.tree.Root, cgroupFolder, pid, freezer, host))
 			all := func(process) bool { return true }
@@ -54,6 +69,9 @@ sed -n 's|:freezer:.*|:freezer:%[5]s|p' /proc/self/cgroup >proc/1/cgroup`, h.tre
 			}
 			if err := h.killContainers(); err != nil || len(h.processes(all)) > 0 {
 				t.Errorf("the processes %v remain, with the error %v", h.processes(all), err)
+			}
+			if !frozenAtSignal() {
+				t.Error("the container was thawed before the signal, and could write again")
 			}
 			if state(other) != "FROZEN\n" {
 				t.Errorf("a cgroup outside the Pods is now %s", state(other))
