@@ -23,7 +23,7 @@ func (i Installer) AwaitWebhooks(ctx context.Context, c *Components, limit time.
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(ctx context.Context) (bool, error) {
 		for ; len(left) > 0; left = left[1:] {
 			if err := i.probeWebhooks(ctx, left[0], c.Namespace); err != nil {
-				if failure == nil || apierrors.IsInternalError(err) { // a probe that the limit cuts off says less than the one before
+				if failure == nil || apierrors.IsInternalError(err) { // keep the earlier error if the time limit cut this probe short
 					failure = err
 				}
 				return false, nil
@@ -55,7 +55,7 @@ func (i Installer) probeWebhooks(ctx context.Context, crd *unstructured.Unstruct
 }
 
 // isRefusal reads the API server's message, because a webhook's answer and a failed call can both have the code 500.
-// A provider answers "not found" for the kinds that its feature gates switch off, as that for AWS does by default.
+// The AWS provider answers 404 for the kinds that its feature gates switch off.
 func isRefusal(err error) bool {
 	var answer apierrors.APIStatus
 	if !errors.As(err, &answer) {
