@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
-	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // watchedSignals is the real system, with a call before each signal.
@@ -56,7 +55,7 @@ func TestKillingEndsFrozenContainers(t *testing.T) {
 			shell(t, fmt.Sprintf("echo %d >%s/cgroup.procs; echo FROZEN >%s/freezer.state", pid, freezer+container, freezer+frozen))
 			state := func(group string) string { return undo.Tree{Root: freezer}.Text(group + "/freezer.state") }
 			isFrozen := func() bool { return state(container) == "FROZEN\n" }
-			eventually.True(t, "the container is frozen", isFrozen)
+			eventually(t, "the container is frozen", isFrozen)
 			frozenAtSignal := sync.OnceValue(isFrozen)
 
 			// The host has this one process, and its hierarchy starts at the test's cgroup.
