@@ -66,9 +66,11 @@ sed -n 's|:freezer:.*|:freezer:%[5]s|p' /proc/self/cgroup >proc/1/cgroup`, h.tre
 			if found := h.processes(all); !slices.Equal(found, []int{pid}) {
 				t.Fatalf("the host has the processes %v, want %d", found, pid)
 			}
-			if err := h.killContainers(); err != nil || len(h.processes(all)) > 0 {
-				t.Errorf("the processes %v remain, with the error %v", h.processes(all), err)
+			if err := h.killContainers(); err != nil {
+				t.Fatal(err)
 			}
+			// cgroup v1 shows an exiting process in the root cgroup, and this host has no shim whose child it would be.
+			eventually(t, "the process has ended", func() bool { return len(h.processes(all)) == 0 })
 			if !frozenAtSignal() {
 				t.Error("the container was thawed before the signal, and could write again")
 			}
