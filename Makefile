@@ -65,13 +65,14 @@ quickstart: go ## start a management cluster and create the cluster "quickstart"
 	bin/kubectl --kubeconfig $(QUICKSTART_KUBECONFIG) get nodes
 	printf '%s\n' '' \
 		"Kubeconfig of the cluster: $$PWD/$(QUICKSTART_KUBECONFIG)" \
-		"Try next:" \
+		"Try next, with the kubeconfig of the management cluster:" \
 		"  export PATH=$$PWD/bin:\$$PATH KUBECONFIG=$(HOME_DIR)/kubeconfig" \
 		"  slipway describe cluster quickstart                               # its objects and their state" \
+		"  slipway check cluster quickstart                                  # test its network, DNS and volumes" \
 		"  slipway scale cluster quickstart --workers 3                      # add a worker" \
 		"  kubectl --kubeconfig $(QUICKSTART_KUBECONFIG) get nodes --watch  # end it with Ctrl-C" \
 		"  slipway delete cluster quickstart --wait" \
-		"make clean removes the clusters and their data."
+		"make clean removes the management cluster, its clusters and their data."
 
 binaries: build ## build the Kubernetes binaries of VERSION (default: the newest)
 	@$(IMAGE) binaries --kubernetes-version $(VERSION)
