@@ -148,7 +148,7 @@ func (m *mover) checkName(o *object, member bool) error {
 		return refusef("the target has another %s", refTo(o))
 	case existing.GetDeletionTimestamp() != nil:
 		return refusef("%s is being deleted in the target; try again when it is gone", refTo(o))
-	case isKept(o) && isKept(existing), equality.Semantic.DeepEqual(content(o), content(existing)):
+	case isKept(o) && isKept(existing), equality.Semantic.DeepEqual(meaning(o), meaning(existing)):
 		return nil
 	}
 	return refusef("the target has %s with other content; make the two equal, or delete the one in the target", refTo(o))
