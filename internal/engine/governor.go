@@ -101,6 +101,7 @@ func (r *reconciler) recordRejection(key Key, state *objectState, decided *decis
 		r.event(decided.object, "Warning", rejected.Reason, "Act", rejected.Message)
 	}
 	state.failure = &plan.Failure{Action: action.String(), Key: plan.KeyOf(action), Reason: rejected.Reason, Message: rejected.Message, At: now, Count: count}
+	state.refused = true
 	// The next plan shows the failure in the status.
 	return 10 * time.Millisecond
 }

@@ -66,6 +66,8 @@ type decision struct {
 	recheck    time.Time
 	violations []string
 	text       func() string
+	// deferred puts the outcome into a status that is written anyway; may be nil.
+	deferred func()
 }
 
 func newReconciler[Snapshot, Status any](e *Engine, c Controller[Snapshot, Status]) *reconciler {
@@ -175,6 +177,7 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 	if err != nil {
 		r.countPlan(plan.Outcome{Kind: "Error", Reason: "ObserveFailed"})
 		r.flushStatus(ctx, state)
+		r.reportUnobserved(ctx, key, state, err)
 		return reconcile.Result{}, fmt.Errorf("%s %s: %w", r.kind.Kind, key, err)
 	}
 	if decided == nil {
@@ -191,7 +194,7 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 		decided.recheck = plan.Earliest(decided.recheck, reader.now.Add(providerRecheck))
 	}
 	if len(decided.violations) > 0 {
-		return r.rejectPlan(key, state, decided), nil
+		return r.rejectPlan(ctx, key, state, decided), nil
 	}
 	r.logOutcome(key, state, decided)
 	r.reportWarning(key, state, decided)
@@ -200,6 +203,7 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 		r.log.Info("dry run: nothing is written", "object", key.String(), "plan", decided.text())
 		return reconcile.Result{}, nil
 	}
+	r.publishOutcome(state, decided, reader.now)
 	if delay := r.delayForMove(ctx, state, decided); delay > 0 {
 		return reconcile.Result{RequeueAfter: delay}, nil
 	}

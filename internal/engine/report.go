@@ -3,6 +3,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -59,7 +62,7 @@ func (r *reconciler) reportWarning(key Key, state *objectState, decided *decisio
 }
 
 // rejectPlan reports a plan that violates a rule. Other objects are not affected.
-func (r *reconciler) rejectPlan(key Key, state *objectState, decided *decision) reconcile.Result {
+func (r *reconciler) rejectPlan(ctx context.Context, key Key, state *objectState, decided *decision) reconcile.Result {
 	text := fmt.Sprint(decided.violations)
 	if state.violations != text {
 		state.violations = text
@@ -67,6 +70,8 @@ func (r *reconciler) rejectPlan(key Key, state *objectState, decided *decision) 
 			"object", key.String(), "violations", decided.violations, "plan", decided.text())
 		r.event(decided.object, "Warning", "PlanRefused", "Plan", text)
 	}
+	r.reportWithoutPlan(ctx, state, decided.object, outcomes.New(r.name, outcomes.Blocked, facts.Subject{}, "PlanRefused",
+		"its plan violates a rule; this is a defect in Slipway, please report it with the log of the controllers: "+text))
 	plansRefused.WithLabelValues(r.name).Inc()
 	return reconcile.Result{RequeueAfter: 30 * time.Second}
 }
@@ -86,7 +91,7 @@ func (r *reconciler) recordFailure(key Key, state *objectState, decided *decisio
 		r.event(decided.object, "Warning", failure.Reason, "Act", message)
 	}
 	failure.Count = count
-	state.failure = failure
+	state.failure, state.refused = failure, false
 	// The next plan shows the failure in the status. The backoff delays its actions.
 	return reconcile.Result{RequeueAfter: 10 * time.Millisecond}
 }

@@ -26,6 +26,11 @@ type objectState struct {
 	readOwner ownerProof
 	// failure is part of the next snapshot.
 	failure *plan.Failure
+	// refused is true if that failure comes from the governor or the rule for losses, so that no repetition ends it.
+	refused bool
+	// heldUp is the outcome to publish. planned is true after the first plan.
+	heldUp  heldUp
+	planned bool
 	backoff backoff
 	status  statusWriter
 	// conditions are planned for other objects and not yet written; may be nil.

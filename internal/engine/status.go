@@ -22,6 +22,9 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 		state.status.upToDate()
 		return nil
 	}
+	if decided.deferred != nil {
+		decided.deferred()
+	}
 	now := r.engine.now()
 	pacer, urgency := &r.engine.pacer, r.urgency(live, decided, state.failure != nil)
 	if shown, _ := live.Object["status"].(map[string]any); urgency >= debounced && r.engine.pacer.isStarting(decided.object, shown, now) {

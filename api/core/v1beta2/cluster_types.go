@@ -194,7 +194,7 @@ type ClusterStatus struct {
 	// +optional
 	// +listType=map
 	// +listMapKey=type
-	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:MaxItems=64
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
 	// initialization reports the steps that other controllers wait for. Its fields never change from true to false.

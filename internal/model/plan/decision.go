@@ -2,7 +2,11 @@
 
 package plan
 
-import "time"
+import (
+	"time"
+
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+)
 
 // Decision is a plan without its status, which controllers derive from the snapshot and the outcome.
 type Decision struct {
@@ -30,6 +34,23 @@ func Block(reason, message string) Decision {
 // Converge returns the decision that the object is in its desired state.
 func Converge(reason string) Decision {
 	return Decision{Outcome: Outcome{Kind: Converged, Reason: reason}}
+}
+
+// For names the object that the controller waits for, or that blocks it. It is in the same namespace, or has none.
+func (d Decision) For(kind, name string) Decision {
+	return d.ForSubject(facts.Subject{Kind: kind, Name: name})
+}
+
+// ForSubject is For with any object, such as a Pod of the workload cluster.
+func (d Decision) ForSubject(subject facts.Subject) Decision {
+	d.Outcome.Awaited = subject
+	return d
+}
+
+// AsPlanned marks a wait that may take any time, such as that for a maintenance window or for other clusters.
+func (d Decision) AsPlanned() Decision {
+	d.Outcome.Planned = true
+	return d
 }
 
 // RecheckAt adds a time at which to reconcile without an event.

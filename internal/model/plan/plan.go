@@ -5,6 +5,8 @@ package plan
 import (
 	"fmt"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 )
 
 // Plan is the decision of a controller from one snapshot. The zero Plan is not valid, because its outcome
@@ -52,8 +54,12 @@ type Outcome struct {
 	Kind OutcomeKind
 	// Reason is a stable CamelCase word.
 	Reason string
-	// Message is one sentence for people. It must not contain secrets.
+	// Message is one sentence for people. It must not contain secrets, and no program reads it.
 	Message string
+	// Awaited is the object that a Waiting or Blocked outcome is about; the zero value for none.
+	Awaited facts.Subject `json:",omitzero"`
+	// Planned marks a wait that may take any time. Other waits need action when they last far longer than usual.
+	Planned bool `json:",omitempty"`
 }
 
 func (o Outcome) String() string {

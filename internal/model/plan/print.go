@@ -23,6 +23,12 @@ func PrintWithVariables[Status any](p Plan[Status], now time.Time) string {
 func format[Status any](p Plan[Status], now time.Time, withVariables bool) string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "outcome: %s\n", p.Outcome)
+	if p.Outcome.Awaited.Name != "" {
+		fmt.Fprintf(&out, "awaits: %s\n", p.Outcome.Awaited)
+	}
+	if p.Outcome.Planned {
+		out.WriteString("planned: true\n")
+	}
 	if p.Warning != (Warning{}) {
 		fmt.Fprintf(&out, "warning: %s: %s\n", p.Warning.Reason, p.Warning.Message)
 	}

@@ -19,6 +19,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -29,6 +30,8 @@ type Problem struct {
 	Condition metav1.Condition
 	// NeedsAction is true if the problem remains until a user acts.
 	NeedsAction bool
+	// Outcome is what holds a controller of the object up; the zero value if nothing does.
+	Outcome outcomes.Outcome
 	// Replacement solves the problem without a user; nil for other problems.
 	Replacement *Replacement
 }
