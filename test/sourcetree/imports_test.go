@@ -45,6 +45,9 @@ var imports = map[string][]string{
 	"test": {"..."},
 }
 
+// foreignText is the package that reads the messages of other programs.
+const foreignText = "system/foreign"
+
 // leaves are packages of providers without dependencies on the engine and API objects.
 var leaves = map[string][]string{
 	"providers/docker/containers": {"system/...", "model/templates", "providers/docker/policy"},
@@ -122,6 +125,12 @@ func TestImportsGoOneWay(t *testing.T) {
 }
 
 func forbidden(path, top, target string, allowed []string) string {
+	switch {
+	case path == foreignText:
+		return "every layer may import it, so it imports none"
+	case target == foreignText && top != "nodeagent":
+		return ""
+	}
 	if only, leaf := leaves[path]; leaf {
 		if !matchesAny(only, target) {
 			return "it is a leaf package of its provider"
