@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -65,7 +66,7 @@ func flagError(command *cobra.Command, err error) error {
 	if word, _ := placeholder(command); word == "" && command.HasSubCommands() && command.Flags().NArg() > 0 {
 		return unknownCommandError(command, command.Flags().Args()...) // the flag is only a consequence
 	}
-	if start, _, found := strings.Cut(err.Error(), "time: unknown unit"); found {
+	if start, found := foreign.BeforeUnknownUnit(err); found {
 		return operations.UsageErrorf("%suse the units s, m and h, such as 48h for two days", start)
 	}
 	if unknown == nil {

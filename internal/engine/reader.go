@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Reader gives Observe access to the cluster. Get and List read from the cache. All reads are limited
@@ -64,7 +64,7 @@ func (r *reader) Get(ctx context.Context, key client.ObjectKey, object client.Ob
 		return err
 	}
 	err := r.Reader.Get(ctx, key, object, options...)
-	if err != nil && strings.Contains(err.Error(), "unknown namespace for the cache") {
+	if foreign.NamespaceNotCached(err) {
 		// The controllers are limited to other namespaces. An object can refer to this one, and must still be deletable.
 		return apierrors.NewNotFound(schema.GroupResource{Group: r.reconciler.engine.kindOf(object).Group, Resource: r.reconciler.engine.kindOf(object).Kind}, key.String())
 	}

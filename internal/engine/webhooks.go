@@ -4,13 +4,13 @@ package engine
 
 import (
 	"errors"
-	"strings"
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // webhookError reports that the API server could not call a webhook.
@@ -21,13 +21,10 @@ func (e webhookError) Unwrap() error { return e.error }
 // FailureReason provides the reason for conditions.
 func (webhookError) FailureReason() string { return contract.WebhookUnavailableReason }
 
-const conversionFailure = "conversion webhook for"
-
 // isWebhookFailure has only the text to go by: the API server reports it as any internal error.
 func isWebhookFailure(err error) bool {
 	var status *apierrors.StatusError
-	return errors.As(err, &status) && status.Status().Code >= 500 &&
-		(strings.Contains(status.Error(), "failed calling webhook") || strings.Contains(status.Error(), conversionFailure))
+	return errors.As(err, &status) && status.Status().Code >= 500 && (foreign.WebhookNotCalled(status) || foreign.ConversionFailed(status))
 }
 
 // webhookBreaker keeps a webhook that does not answer from occupying all workers, which the clusters of other providers
@@ -64,7 +61,7 @@ func (b *webhookBreaker) guard(ref plan.Ref, write func() error) error {
 		return err
 	}
 	// A conversion is needed only for some objects of a kind, so its failure must not hold up the others.
-	if strings.Contains(err.Error(), conversionFailure) {
+	if foreign.ConversionFailed(err) {
 		delete(b.failed, target)
 		return webhookError{err}
 	}

@@ -99,8 +99,11 @@ func (s *Simulator) adoptKind(crd *apiextensionsv1.CustomResourceDefinition) (in
 		delete(object.Object, "status") // the controllers write their own
 		// The messages leave out the values, which may be secret.
 		for _, problem := range compiled.ValidateConverted(nil, object, "") {
-			reason := strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", problem.Field, problem.Type, problem.Detail), ": ")
-			invalid = append(invalid, Finding{displayName(object.GetKind(), client.ObjectKeyFromObject(object)), strings.TrimPrefix(reason, "<nil>: ")})
+			reason := strings.TrimSuffix(fmt.Sprintf("%s: %s", problem.Type, problem.Detail), ": ")
+			if problem.Field != "<nil>" {
+				reason = problem.Field + ": " + reason
+			}
+			invalid = append(invalid, Finding{displayName(object.GetKind(), client.ObjectKeyFromObject(object)), reason})
 		}
 		if status, found := original.Object["status"]; found {
 			object.Object["status"] = status

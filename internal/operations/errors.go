@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -32,39 +33,18 @@ func UsageErrorf(format string, values ...any) error {
 func ErrorText(err error) string {
 	var status apierrors.APIStatus
 	if errors.As(err, &status) {
-		return keepContext(err, statusText(status.Status()))
+		return foreign.ReplaceClientText(err, statusText(status.Status()))
 	}
 	var request *url.Error
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "interrupted"
 	case meta.IsNoMatchError(err):
-		return keepContext(err, "the management cluster does not serve this kind; install Slipway's kinds with: slipway controllers --install; or, if --disable has switched off its provider, start with --disable=none")
+		return foreign.ReplaceClientText(err, "the management cluster does not serve this kind; install Slipway's kinds with: slipway controllers --install; or, if --disable has switched off its provider, start with --disable=none")
 	case errors.As(err, &request):
-		return keepContext(err, fmt.Sprintf("%s does not answer (%s)", request.URL, InnermostText(request)))
+		return foreign.ReplaceClientText(err, fmt.Sprintf("%s does not answer (%s)", request.URL, InnermostText(request)))
 	}
 	return err.Error()
-}
-
-// keepContext replaces only the foreign part of an error.
-func keepContext(err error, tail string) string {
-	foreign := apiMachineryText(err)
-	if before, found := strings.CutSuffix(err.Error(), foreign); found && before != "" {
-		return before + tail
-	}
-	return tail
-}
-
-// apiMachineryText returns the part of the message that the API machinery wrote.
-func apiMachineryText(err error) string {
-	for err != nil {
-		switch err.(type) { //nolint:errorlint // unwraps step by step, to find the foreign layer
-		case apierrors.APIStatus, *url.Error, *meta.NoKindMatchError, *meta.NoResourceMatchError:
-			return err.Error()
-		}
-		err = errors.Unwrap(err)
-	}
-	return ""
 }
 
 // statusText returns the server's message on one line.
@@ -79,17 +59,13 @@ func describeStatus(status metav1.Status) string {
 	case metav1.StatusReasonInvalid:
 		var causes []string
 		for _, cause := range status.Details.Causes {
-			text := strings.TrimPrefix(cause.Message, "Invalid value: ")
-			if cause.Field != "" && cause.Field != "<nil>" {
-				text = cause.Field + ": " + text
-			}
-			causes = append(causes, text)
+			causes = append(causes, foreign.FieldProblem(cause.Field, cause.Message))
 		}
 		return fmt.Sprintf("%s is invalid: %s", object, strings.Join(causes, "; "))
 	case metav1.StatusReasonUnauthorized:
 		return "the management cluster rejects the credentials of the kubeconfig; use a current one"
 	case metav1.StatusReasonForbidden:
-		if strings.Contains(status.Message, "denied request: slipway: ") { // our policies name the remedy, which is no other permission
+		if strings.HasPrefix(foreign.AdmissionPolicy(status.Message), "slipway-") { // our policies name the remedy, which is no other permission
 			return status.Message
 		}
 		return fmt.Sprintf("forbidden: %s; use a kubeconfig with this permission", status.Message)

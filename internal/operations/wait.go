@@ -13,6 +13,8 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 const (
@@ -96,8 +98,7 @@ func isTransient(err error, first bool) bool {
 		return code >= http.StatusInternalServerError || code == http.StatusTooManyRequests ||
 			!first && (code == http.StatusUnauthorized || code == http.StatusForbidden)
 	}
-	// client-go has no type for an answer that breaks off.
-	return errors.As(err, new(*url.Error)) || errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "when reading response body")
+	return errors.As(err, new(*url.Error)) || errors.Is(err, context.DeadlineExceeded) || foreign.ResponseBrokeOff(err)
 }
 
 // Sleep ends early with the context. It is for work that repeats without a goal, such as a heartbeat.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -21,6 +20,7 @@ import (
 	releasev1 "helm.sh/helm/v4/pkg/release/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons/helm"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // load unpacks the chart in memory, where links lead nowhere, and merges the values.
@@ -31,8 +31,6 @@ func (o *operation) load() error {
 	return nil
 }
 
-var lineNumber = regexp.MustCompile(` line \d+`)
-
 func (o *operation) loadValues() (err error) {
 	if o.values, err = loader.LoadValues(strings.NewReader(o.Values)); err != nil {
 		return fmt.Errorf("read the values: %w", err)
@@ -41,7 +39,10 @@ func (o *operation) loadValues() (err error) {
 		values, err := loader.LoadValues(strings.NewReader(text))
 		if err != nil {
 			// The parser's message can quote the text.
-			return fmt.Errorf("entry %d of valuesFrom is no map in YAML: check its%s", i+1, cmp.Or(lineNumber.FindString(err.Error()), " content"))
+			if line := foreign.YAMLLine(err.Error()); line > 0 {
+				return fmt.Errorf("entry %d of valuesFrom is no map in YAML: check its line %d", i+1, line)
+			}
+			return fmt.Errorf("entry %d of valuesFrom is no map in YAML: check its content", i+1)
 		}
 		o.hidden.addExcept(values, nil)
 		for _, revision := range o.history {

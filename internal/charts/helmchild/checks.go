@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +24,8 @@ import (
 	"k8s.io/cli-runtime/pkg/resource"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // changedCRDs returns the CRDs of the folder crds that the cluster has with other versions or schemas, or lacks before an upgrade.
@@ -114,14 +115,10 @@ func (c *objects) checkFields(targets kube.ResourceList) error {
 	return nil
 }
 
-var unknownField = regexp.MustCompile(`unknown field "(?:[^"]*\.)?([^".]+)"`)
-
 // definesUnknownField is false for a stray field, which the chart's CRD would drop too.
 func definesUnknownField(crd *resource.Info, refusal error) bool {
 	schemas, _ := json.Marshal(crd.Object) // it was decoded from JSON
-	return slices.ContainsFunc(unknownField.FindAllStringSubmatch(refusal.Error(), -1), func(match []string) bool {
-		return bytes.Contains(schemas, []byte(`"`+match[1]+`":{`))
-	})
+	return slices.ContainsFunc(foreign.UnknownFields(refusal), func(name string) bool { return bytes.Contains(schemas, []byte(`"`+name+`":{`)) })
 }
 
 // checkSuccessor validates the objects of an installation whose predecessor still exists. The new namespace may not, so they are tried in
@@ -140,8 +137,7 @@ func (o *operation) checkSuccessor(manifest string) error {
 			object.SetNamespace(one.Namespace)
 		}
 		_, err := helperFor(one).DryRun(true).Create(one.Namespace, false, one.Object)
-		malformed := apierrors.IsBadRequest(err) && strings.Contains(err.Error(), "cannot be handled")
-		if malformed || apierrors.IsInvalid(err) && !strings.Contains(err.Error(), "already allocated") {
+		if foreign.Undecodable(err) || apierrors.IsInvalid(err) && !foreign.AlreadyAllocated(err) {
 			return err
 		}
 	}

@@ -16,6 +16,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // minSecret keeps values such as 1 or "on" from making all output unreadable.
@@ -107,12 +109,9 @@ func (h *hidden) replacer(placeholder func(string) string) func(string) string {
 	}
 }
 
-// quotedObject matches the whole object that an API server quotes when it cannot decode a patch.
-var quotedObject = regexp.MustCompile(`Invalid value: "(\{|map\[)(\\.|[^"\\])*"`)
-
 // inMessage also makes the message one line that fits into a condition.
 func (h *hidden) inMessage(message string) string {
-	message = h.replacer(func(string) string { return "(hidden)" })(quotedObject.ReplaceAllString(message, "Invalid value"))
+	message = h.replacer(func(string) string { return "(hidden)" })(foreign.WithoutQuotedObject(message))
 	return strings.Join(strings.Fields(fmt.Sprintf("%.2000s", message)), " ")
 }
 

@@ -20,6 +20,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	"k8s.io/cli-runtime/pkg/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // objects is Helm's client for the objects of a chart.
@@ -62,7 +64,7 @@ func (c *objects) buildKnown(manifest string) (kube.ResourceList, error) {
 	var all kube.ResourceList
 	for _, document := range documents(manifest) {
 		built, err := c.Client.Build(strings.NewReader(document), false)
-		if err != nil && !strings.Contains(err.Error(), "no matches for kind") { // the builder drops the error's type
+		if err != nil && !foreign.KindNotServed(err) {
 			return nil, err
 		}
 		all = append(all, built...)

@@ -71,7 +71,7 @@ func (j *Jobs) call(ctx context.Context, run charts.Run) (helm.Chart, error) {
 			next.Predecessor, next.Namespace, next.Name = types.NamespacedName{Namespace: next.Namespace, Name: next.Name}, next.Successor.Namespace, next.Successor.Name
 			if _, err := j.client.Render(ctx, next); err != nil {
 				cause := helm.WithReason(helm.ReasonReleaseFailed, err)
-				return helm.Chart{}, &helm.Error{Reason: cause.Reason, Message: charts.SuccessorFails + cause.Message}
+				return helm.Chart{}, &helm.Error{Reason: cause.Reason, Message: charts.SuccessorFails + cause.Message, OfSuccessor: true}
 			}
 		}
 		return helm.Chart{}, j.client.Uninstall(ctx, run.Request)

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // availableCondition summarizes the conditions that make a cluster usable.
@@ -197,7 +198,7 @@ func remoteConnectionProbeCondition(s state) metav1.Condition {
 		return conditions.True(conditionType, clusterv1.ProbeSucceededReason, "")
 	case last != nil && (inGracePeriod || s.deleting):
 		return *last
-	case strings.Contains(s.Connection.Err, "certificate has expired"): // the rest of it has the present time
+	case foreign.CertificateOutOfDate(s.Connection.Err): // the rest of it has the present time
 		return conditions.False(conditionType, clusterv1.ProbeFailedReason, "Remote connection probe failed: a certificate has expired, or is not valid yet")
 	case s.Connection.LastSuccess.IsZero():
 		return conditions.False(conditionType, clusterv1.ProbeFailedReason, "Remote connection not established yet")

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // recordFailure records the last failure on its resource, unless it is already recorded or does not concern a
@@ -39,7 +40,7 @@ func recordFailure(s bindingState, due []resource) []plan.Action {
 // refusesContent reports whether the workload cluster has found a mistake in an object. An apply with an unknown field has no reason of its own.
 func refusesContent(failure *plan.Failure) bool {
 	reason := metav1.StatusReason(failure.Reason)
-	return reason == metav1.StatusReasonInvalid || reason == metav1.StatusReasonBadRequest || strings.Contains(failure.Message, "failed to create typed patch")
+	return reason == metav1.StatusReasonInvalid || reason == metav1.StatusReasonBadRequest || foreign.ApplyViolatesSchema(failure.Message)
 }
 
 // resourceActions returns the writes for one resource, followed by the update of the binding.

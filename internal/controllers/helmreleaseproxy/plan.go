@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 	"github.com/slipway-project/slipway/internal/model/safety/precedence"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Neither revisions nor Secrets are watched.
@@ -185,14 +185,14 @@ func working(verb charts.Verb) string { return fmt.Sprintf("waiting for Helm to 
 func withoutPods(s Snapshot) string {
 	runsNoPods := s.Cluster != nil && s.Cluster.Spec.InfrastructureRef.Kind == "DevCluster" &&
 		conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition) == nil
-	if !runsNoPods || !strings.Contains(s.Job.Err.Message, "deadline exceeded") {
+	if !runsNoPods || !foreign.DeadlineExceeded(s.Job.Err.Message) {
 		return ""
 	}
 	return "; a cluster in memory runs no Pods, so use containers, or neither waves nor options.wait"
 }
 
 func failure(s Snapshot) plan.Decision {
-	if s.Job.Verb == charts.Uninstall && !strings.HasPrefix(s.Job.Err.Message, charts.SuccessorFails) {
+	if s.Job.Verb == charts.Uninstall && !s.Job.Err.OfSuccessor {
 		return plan.Block(helmv1.HelmReleaseDeletionFailedReason, s.Job.Err.Message+keepAdvice(s))
 	}
 	return plan.Block(helmv1.HelmInstallOrUpgradeFailedReason, s.Job.Err.Message+withoutPods(s))

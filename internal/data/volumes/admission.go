@@ -5,9 +5,10 @@ package volumes
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // checkAdmission asks the cluster, without an effect, whether it would accept the successors of the Pods that a task stops. Only two
@@ -23,8 +24,7 @@ func (j *job) checkAdmission(ctx context.Context) error {
 	for _, pod := range j.Successors {
 		trial := pod.DeepCopy()
 		trial.Name, trial.GenerateName = "", "slipway-trial-"
-		if err := workload.Create(ctx, trial, client.DryRunAll); err != nil &&
-			(strings.Contains(err.Error(), "violates PodSecurity") || strings.Contains(err.Error(), "failed calling webhook")) {
+		if err := workload.Create(ctx, trial, client.DryRunAll); foreign.ViolatesPodSecurity(err) || foreign.WebhookNotCalled(err) {
 			return fmt.Errorf("Pod %s could not start again, because the cluster refuses such a Pod now; correct that: %.500s", pod.Name, err.Error())
 		}
 	}

@@ -20,13 +20,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // extraKey is the key of the user's extra information that has the shard and the assignment of a write. It is
 // the only information that admission gets with every write, including a delete.
 const extraKey = "slipway-shard"
 
-// staleWriteMessage starts the response to a write with an outdated assignment. Installed policies have this
+// staleWriteMessage starts the response to a write with an outdated assignment. Processes of older versions look for this
 // text: it must not change.
 const staleWriteMessage = "slipway: another process looks after this cluster now"
 
@@ -79,7 +81,7 @@ func (f fencingTransport) RoundTrip(request *http.Request) (*http.Response, erro
 		return nil, err
 	}
 	response.Body = io.NopCloser(bytes.NewReader(body))
-	if response.StatusCode == http.StatusForbidden && bytes.Contains(body, []byte(staleWriteMessage)) {
+	if response.StatusCode == http.StatusForbidden && foreign.AdmissionPolicy(string(body)) == owned.manager.options.Name {
 		owned.onStaleWrite()
 	}
 	return response, nil
@@ -148,7 +150,7 @@ func (m *Manager) checkStaleWritesRejected(ctx context.Context) error {
 	case err == nil:
 		return fenceError{fmt.Errorf("cannot share the clusters, because the server does not reject the writes of a process that has lost them: "+
 			"ValidatingAdmissionPolicy %s or its binding is missing or was changed; %s", m.options.Name, install)}
-	case strings.Contains(err.Error(), staleWriteMessage):
+	case foreign.ForbiddenByPolicy(err) == m.options.Name:
 		return nil
 	case apierrors.IsForbidden(err):
 		return fenceError{fmt.Errorf("cannot share the clusters, because %s has no permission to impersonate itself, which adds the shard to its writes; "+

@@ -39,7 +39,7 @@ func (f *fakeTransport) RoundTrip(request *http.Request) (*http.Response, error)
 
 // newTestManager returns a Manager that owns all shards and last renewed its lease some time ago.
 func newTestManager(ago time.Duration) *Manager {
-	m := NewManager(Options{})
+	m := NewManager(Options{Name: "fence"})
 	m.user = authenticationv1.UserInfo{Username: "slipway:controllers", Groups: []string{"operators"}}
 	m.lastRenewal = time.Now().Add(-ago)
 	for shard := range Count {
@@ -100,12 +100,13 @@ func TestWritesHaveAssignment(t *testing.T) {
 	}
 }
 
-// Only the message of the policy means that another process owns the shard.
+// Only a refusal by the policy means that another process owns the shard.
 func TestRejectedStaleWriteEndsReconcile(t *testing.T) {
 	m := newTestManager(0)
 	reconcile, end, _ := m.Begin(t.Context(), demo)
 	defer end()
-	for _, text := range []string{"no permission", "denied: " + staleWriteMessage} {
+	for _, text := range []string{"no permission", "ValidatingAdmissionPolicy 'other' with binding 'other' denied request: " + staleWriteMessage,
+		"ValidatingAdmissionPolicy 'fence' with binding 'fence' denied request: any words"} {
 		if !m.StillOwns(reconcile) {
 			t.Fatal("the Manager must still own the cluster")
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Etcd reads the state of the etcd members on the given Nodes concurrently. It takes eight seconds at most.
@@ -177,7 +178,7 @@ func (e *etcdClients) status(ctx context.Context, node string) statusReply {
 func memberProblems(reported []string) []string {
 	var own []string
 	for _, problem := range reported {
-		if !strings.HasPrefix(problem, "memberID:") && !strings.HasPrefix(problem, "alarm:") {
+		if !foreign.IsEtcdAlarm(problem) {
 			own = append(own, problem)
 		}
 	}
@@ -237,7 +238,7 @@ func (e *etcdClients) callError(err error, node string) error {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("the member in Pod %s does not answer in time", pod)
-	case strings.Contains(err.Error(), "remote error: tls"):
+	case foreign.PeerRefusedTLS(err):
 		return fmt.Errorf("the member in Pod %s does not accept certificates of the CA in Secret %s/%s",
 			pod, e.cluster.Namespace, credentials.SecretName(e.cluster.Name, credentials.EtcdCA))
 	}

@@ -14,13 +14,14 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"sync/atomic"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/streaming/pkg/httpstream"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // podDialer opens a connection to a port of a Pod in kube-system. The context applies only to opening it.
@@ -65,6 +66,12 @@ type upgradeRefusedError struct{ error }
 
 func (r upgradeRefusedError) Unwrap() error { return r.error }
 
+// plainRefusalError is a refusal without a Status, which comes from the kubelet or a proxy.
+type plainRefusalError struct {
+	code int
+	error
+}
+
 // mayLackWebSocket reports whether the server, or a proxy before it, may not support WebSockets. SPDY would not
 // help with a missing Pod, missing rights, or a node that does not answer.
 func mayLackWebSocket(err error) bool {
@@ -107,7 +114,6 @@ func tlsHandshake(ctx context.Context, conn net.Conn, config *tls.Config) (*tls.
 func portErrorMessage(err error, node, pod string, port int) string {
 	var reason forwardError
 	var invalid *tls.CertificateVerificationError
-	text := stableError(err).Error()
 	switch {
 	case apierrors.IsNotFound(apiStatusOf(err)):
 		return fmt.Sprintf("Pod %s/%s does not exist", metav1.NamespaceSystem, pod)
@@ -117,16 +123,33 @@ func portErrorMessage(err error, node, pod string, port int) string {
 		return fmt.Sprintf("port %d of Pod %s/%s does not answer in time", port, metav1.NamespaceSystem, pod)
 	case errors.As(err, &invalid):
 		return fmt.Sprintf("Pod %s/%s has an invalid certificate: %v", metav1.NamespaceSystem, pod, invalid.Err)
-	case strings.Contains(text, "error dialing backend"):
+	case foreign.KubeletUnreachable(err):
 		return fmt.Sprintf("the API server cannot reach the kubelet of Node %s", node)
-	case strings.Contains(text, "pod not found"), strings.Contains(text, "pod does not exist"):
+	case foreign.KubeletLacksPod(err):
 		return fmt.Sprintf("the kubelet of Node %s does not run Pod %s/%s", node, metav1.NamespaceSystem, pod)
-	case errors.As(err, &reason) && strings.Contains(text, "connection refused"):
+	case errors.As(err, &reason) && foreign.PodPortClosed(reason):
 		return fmt.Sprintf("nothing listens at port %d of Pod %s/%s", port, metav1.NamespaceSystem, pod)
 	case slices.ContainsFunc([]error{io.EOF, io.ErrUnexpectedEOF, net.ErrClosed}, func(end error) bool { return errors.Is(err, end) }):
 		return fmt.Sprintf("the connection to port %d of Pod %s/%s was closed", port, metav1.NamespaceSystem, pod)
+	case failedAtNode(err) && port == etcdPort:
+		return fmt.Sprintf("the member in Pod %s/%s is down, or Node %s does not answer yet", metav1.NamespaceSystem, pod, node)
+	case failedAtNode(err):
+		return fmt.Sprintf("Pod %s/%s is down, or Node %s does not answer yet", metav1.NamespaceSystem, pod, node)
 	}
-	return fmt.Sprintf("port %d of Pod %s/%s cannot be reached: %s", port, metav1.NamespaceSystem, pod, text)
+	return fmt.Sprintf("port %d of Pod %s/%s cannot be reached: %v", port, metav1.NamespaceSystem, pod, stableError(err))
+}
+
+// failedAtNode reports whether the kubelet could not serve a port-forward. Its words mislead: while the API server of its node lacks etcd,
+// it can check no request, and reports an "Authorization error". Other refusals, such as that of a proxy, keep their text.
+func failedAtNode(err error) bool {
+	code := http.StatusInternalServerError
+	if status, ok := errors.AsType[*apierrors.StatusError](err); ok {
+		code = int(status.ErrStatus.Code)
+	} else if plain, ok := errors.AsType[plainRefusalError](err); ok {
+		code = plain.code
+	}
+	answered := errors.As(err, new(upgradeRefusedError)) || errors.As(err, new(forwardError))
+	return answered && (code >= http.StatusInternalServerError || code == http.StatusUnauthorized)
 }
 
 // apiStatusOf returns the API server's status error in err, or err itself.

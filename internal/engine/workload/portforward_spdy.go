@@ -140,7 +140,7 @@ func upgradeError(response *http.Response) error {
 	if json.Unmarshal(text, &status.ErrStatus) == nil && status.ErrStatus.Status == metav1.StatusFailure {
 		return upgradeRefusedError{status}
 	}
-	return upgradeRefusedError{fmt.Errorf("%s: %s", response.Status, strings.TrimSpace(string(text)))}
+	return upgradeRefusedError{plainRefusalError{response.StatusCode, fmt.Errorf("%s: %s", response.Status, strings.TrimSpace(string(text)))}}
 }
 
 // openStreams opens the two streams of a connection: one for the data and one for errors from the kubelet.

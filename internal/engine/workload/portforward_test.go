@@ -245,6 +245,24 @@ func TestPortForwardTimeout(t *testing.T) {
 	}
 }
 
+func TestMemberOnRebootedNodeIsDown(t *testing.T) {
+	const words = "Authorization error (user=kube-apiserver-kubelet-client, verb=create, resource=nodes, subresource(s)=[proxy])"
+	answer := func(code int, body string) error {
+		return upgradeError(&http.Response{StatusCode: code, Status: strconv.Itoa(code), Body: io.NopCloser(strings.NewReader(body))})
+	}
+	for _, err := range []error{
+		answer(500, words), answer(500, "other words"), answer(401, "Unauthorized"), forwardError("network namespace is closed"),
+		answer(500, `{"status":"Failure","code":500,"message":"`+words+`"}`), upgradeRefusedError{errors.New(words)},
+	} {
+		if got := portErrorMessage(err, "a", "etcd-a", 2379); got != "the member in Pod kube-system/etcd-a is down, or Node a does not answer yet" {
+			t.Errorf("%v: got %q", err, got)
+		}
+	}
+	if got := portErrorMessage(answer(403, "no upgrades here"), "a", "etcd-a", 2379); !strings.Contains(got, "no upgrades here") {
+		t.Errorf("the refusal of a proxy lost its text: %q", got)
+	}
+}
+
 func TestPortErrorMessage(t *testing.T) {
 	for want, err := range map[string]error{
 		"the API server cannot reach the kubelet of Node a":                                  errors.New("error dialing backend: dial tcp 10.0.0.2:10250: connect: no route to host"),

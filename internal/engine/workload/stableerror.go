@@ -9,8 +9,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"regexp"
-	"strings"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // stableError returns err with a text that is the same for each occurrence of the same problem. Errors appear
@@ -27,27 +27,14 @@ func stableError(err error) error {
 	}
 	text := inner.Error()
 	var network *net.OpError
-	if !errors.As(inner, &network) && (errors.Is(inner, context.DeadlineExceeded) || strings.Contains(text, "Client.Timeout")) {
+	if !errors.As(inner, &network) && (errors.Is(inner, context.DeadlineExceeded) || foreign.HTTPClientTimedOut(inner)) {
 		text = "no answer in time"
 	}
-	for _, part := range variableParts {
-		text = part.pattern.ReplaceAllString(text, part.by)
-	}
+	text = foreign.StableNetworkText(text)
 	if text == err.Error() {
 		return err
 	}
 	return errorWithText{text, err}
-}
-
-// variableParts are the parts of error texts that differ between attempts.
-var variableParts = []struct {
-	pattern *regexp.Regexp
-	by      string
-}{
-	{regexp.MustCompile(`\S+:\d+->`), ""},                        // readWithin tcp 10.0.0.1:40112->10.0.0.2:6443
-	{regexp.MustCompile(`stream ID \d+; `), ""},                  // stream error: stream ID 7; INTERNAL_ERROR
-	{regexp.MustCompile(`LastStreamID=\d+, `), ""},               // server sent GOAWAY ...; LastStreamID=7, ErrCode=NO_ERROR
-	{regexp.MustCompile(`current time \S+ is `), "the time is "}, // certificate has expired ...: current time 2026-01-02T03:04:05Z is after ...
 }
 
 // errorWithText is an error with another text.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // AwaitWebhooks waits until the API server can call the webhooks of a provider's kinds, and returns the last failure otherwise.
@@ -65,5 +66,5 @@ func isRefusal(err error) bool {
 	if status.Code < http.StatusInternalServerError {
 		return status.Code != http.StatusTooManyRequests
 	}
-	return strings.Contains(status.Message, "denied the request") || strings.Contains(status.Message, "could not find the requested resource")
+	return foreign.DeniedByAdmission(err) || foreign.ResourceNotServed(err)
 }

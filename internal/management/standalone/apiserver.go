@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/logfile"
 	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 const serviceCIDR = "10.96.0.0/24"
@@ -138,8 +139,7 @@ func (p *readinessProbe) checkHealthy(ctx context.Context) error {
 func (p *readinessProbe) isStarting(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	err := p.get(ctx, "/readyz?verbose&exclude=etcd&exclude=etcd-readiness")
-	return err != nil && strings.Contains(err.Error(), "poststarthook/")
+	return foreign.StartHookPending(p.get(ctx, "/readyz?verbose&exclude=etcd&exclude=etcd-readiness"))
 }
 
 func (p *readinessProbe) get(ctx context.Context, path string) error {

@@ -5,11 +5,11 @@ package bootstrap
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"text/template/parse"
 
 	"github.com/slipway-project/slipway/internal/model/templates"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // renderTemplate renders a file's content as a Go template. The only variable is .controlPlane.version; using
@@ -50,12 +50,10 @@ func renderTemplate(content, controlPlaneVersion string, fromSecret bool) (strin
 	return out, nil
 }
 
-var errorLinePattern = regexp.MustCompile(`^template: content:(\d+)`)
-
 // errorLineOf returns the line number of an error without text from the template.
 func errorLineOf(err error) string {
-	if found := errorLinePattern.FindStringSubmatch(err.Error()); found != nil {
-		return "line " + found[1]
+	if line := foreign.TemplateLine(err); line != "" {
+		return "line " + line
 	}
 	return "its text is not shown"
 }

@@ -5,10 +5,11 @@ package templates
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // ErrCanceled reports that the caller no longer needs the result.
@@ -58,9 +59,9 @@ func (t *Template) describe(err error, f function, arguments []any) error {
 			return harmless(text)
 		}
 		return harmless("its computed message is not shown, because it can contain secrets")
-	case errors.As(err, &fault) && strings.Contains(fault.Error(), "divide by zero"):
+	case errors.As(err, &fault) && foreign.DividedByZero(fault):
 		return harmless("division by zero")
-	case errors.As(err, &fault) && strings.Contains(fault.Error(), "out of range"):
+	case errors.As(err, &fault) && foreign.OutOfRange(fault):
 		return harmless("a position or size is out of range")
 	case f.problem != "":
 		return harmless(f.problem)
@@ -85,35 +86,6 @@ func typeName(value any) string {
 	}
 }
 
-// goType matches the names of types in the errors of text/template.
-const goType = `(?:[\w.*\[\]]| \{\})+`
-
-var (
-	positionPattern = regexp.MustCompile(`^template: [^:]*:(\d+):(\d+): executing `)
-	// problemPattern matches the part of each error of text/template that comes before any data.
-	problemPattern = regexp.MustCompile(`>: (` + strings.Join([]string{
-		`wrong type for value; expected ` + goType + `; got ` + goType,
-		`invalid value; expected ` + goType,
-		`wrong number of args for \w+: want (?:at least )?\d+ got \d+`,
-		`can't evaluate field \w+ in type ` + goType,
-		`nil pointer evaluating ` + goType,
-		`\w+ is not a method but has arguments`,
-		`can't give argument to non-function`,
-		`expected (?:bool|string|integer|unsigned integer|float)`,
-		`cannot assign nil to ` + goType,
-		`nil is not a command`,
-		`template "[^"]*" not defined`,
-		`range can't iterate over`,
-		`can't use`,
-		`error calling \w+(?:: (?:index out of range|reflect: \w+ index out of range|index of untyped nil|index of nil pointer|len of nil pointer|value is nil|` +
-			`(?:can't index item of|cannot index slice/array with|len of|value has) type ` + goType + `))?`,
-	}, "|") + `)`)
-	completions = map[string]string{
-		"range can't iterate over": "range can't iterate over this value: it needs a list, an object or an integer",
-		"can't use":                "range over an integer has only one variable",
-	}
-)
-
 // withoutValues returns an error of text/template as a position, the action there, and the kind of mistake.
 func (t *Template) withoutValues(err error) error {
 	var (
@@ -121,22 +93,18 @@ func (t *Template) withoutValues(err error) error {
 		function *functionError
 		limit    *LimitError
 	)
-	switch found := problemPattern.FindStringSubmatch(err.Error()); {
+	switch mistake := foreign.TemplateMistake(err); {
 	case errors.As(err, &function):
 		problem = fmt.Errorf("%s: %w", function.name, function.problem)
 	case errors.As(err, &limit):
 		problem = limit
-	case found != nil && completions[found[1]] != "":
-		problem = harmless(completions[found[1]])
-	case found != nil:
-		problem = harmless(found[1])
+	case mistake != "":
+		problem = harmless(mistake)
 	}
-	position := positionPattern.FindStringSubmatch(err.Error())
-	if position == nil {
+	line, column, found := foreign.TemplatePosition(err)
+	if !found {
 		return problem
 	}
-	line, _ := strconv.Atoi(position[1])
-	column, _ := strconv.Atoi(position[2])
 	return fmt.Errorf("line %d, column %d, in %s: %w", line, column+1, t.actionAt(line, column), problem)
 }
 

@@ -4,13 +4,13 @@ package topology
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/templates"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // The limits of single templates would allow hours for a thousand patches and a thousand groups of workers. So all patches
@@ -176,13 +176,11 @@ func expandedAliases(text string) (int, error) {
 	return size, nil
 }
 
-var yamlLine = regexp.MustCompile(`^yaml: (line \d+):`)
-
 // invalidYAML keeps only the line of an error, whose text can quote values.
 func invalidYAML(err error) error {
 	where := ""
-	if found := yamlLine.FindStringSubmatch(err.Error()); found != nil {
-		where = " (" + found[1] + " of its output)"
+	if line := foreign.YAMLLine(err.Error()); line > 0 {
+		where = fmt.Sprintf(" (line %d of its output)", line)
 	}
 	return fmt.Errorf("the template returns text that is not valid YAML%s: pass text from variables through quote or toJson", where)
 }

@@ -3,6 +3,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,6 +25,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // schema validates the values of one variable. It describes an object with the variable as its only field, so that
@@ -176,15 +178,7 @@ func (s *schema) resolve(given, old any, budget *schemaBudget) (any, error) {
 // describe names the field of an error and the violated rule. It shows the value only if that is a number where the schema
 // expects one.
 func (s *schema) describe(err *field.Error, object map[string]any) string {
-	detail := strings.ReplaceAll(err.Detail, err.Field+" in body ", "")
-	if _, rule, failed := strings.Cut(detail, " evaluating rule: "); failed {
-		detail = "cannot evaluate the rule: " + rule // the cause can quote the value
-	} else if strings.Contains(detail, "must be of type") || strings.HasPrefix(detail, "invalid data") {
-		detail, _, _ = strings.Cut(detail, `: "`) // for a format, the value follows
-	}
-	if detail == "" {
-		detail = string(err.Type)
-	}
+	detail := cmp.Or(foreign.SchemaViolation(err.Field, err.Detail), string(err.Type))
 	if value, missing := variableAt(object, err.Field); missing == nil && isNumberAt(s.structural, err.Field) {
 		switch value.(type) {
 		case int64, float64:

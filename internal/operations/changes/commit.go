@@ -19,8 +19,10 @@ import (
 
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/appliers"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes/gitops"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -114,7 +116,7 @@ func (p Planner) planDeletion(ctx context.Context, id identity) (_ *forecast.Del
 	deletion.Object.SetGroupVersionKind(mapping.GroupVersionKind)
 	// The tool has rights of its own, and the same commit may lift a protection.
 	switch err := p.Client.Delete(ctx, deletion.Object.DeepCopy(), client.DryRunAll); {
-	case client.IgnoreNotFound(err) == nil, strings.Contains(err.Error(), "cannot delete resource"), strings.Contains(err.Error(), "is protected from deletion"):
+	case client.IgnoreNotFound(err) == nil, foreign.LacksRightToDelete(err), protection.LiftedByAnnotation(foreign.ForbiddenByPolicy(err)):
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
 		deletion.Refusal = phrase.OneLine(operations.InnermostText(err))
 	case !apierrors.IsConflict(err): // as for a Namespace that is being deleted

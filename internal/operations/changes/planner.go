@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -92,7 +93,7 @@ func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error
 		if w.before != nil && w.before.GetDeletionTimestamp() != nil && !forecast.Diff(result.Before, result.After).Any() {
 			return nil, fmt.Errorf("%s is being deleted, which no apply stops; wait until it is gone and apply it again, or leave it out", w)
 		}
-		warnings = slices.DeleteFunc(warnings, func(text string) bool { return strings.Contains(text, keys.Policy) }) // the forecast has them all
+		warnings = slices.DeleteFunc(warnings, func(text string) bool { return foreign.AdmissionPolicy(text) == keys.Policy }) // the forecast has them all
 		if isNamespace(*w) && w.before == nil {
 			newNamespaces[w.Object.GetName()] = true
 		}

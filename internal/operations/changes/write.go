@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -18,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -150,7 +150,7 @@ func (p Planner) send(ctx context.Context, c client.Writer, w Write, resourceVer
 // withoutSecrets also hides the stored values, which a refusal can quote although the write does not contain them.
 func (w Write) withoutSecrets(err error) error {
 	// The server prints a value of a wrong type, such as a password of digits without quotes.
-	if text, _, printed := strings.Cut(err.Error(), ", got &"); printed && w.Object.GetKind() == "Secret" {
+	if text, printed := foreign.WithoutDumpedValue(err.Error()); printed && w.Object.GetKind() == "Secret" {
 		return errors.New(text)
 	}
 	return operations.WithoutSecrets(operations.WithoutSecrets(err, w.Object), cmp.Or(w.before, w.Object))

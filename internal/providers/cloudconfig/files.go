@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // fileItem is an item of write_files. Permissions is a node because YAML parses an unquoted 0640 as a number.
@@ -41,7 +43,7 @@ func parseFiles(node *yaml.Node) (now, later []Step, err error) {
 		}
 		var file fileItem
 		if err := item.Decode(&file); err != nil {
-			return nil, nil, fmt.Errorf("cloud-config line %d: %s: %s", item.Line, origin, yamlCause(err))
+			return nil, nil, fmt.Errorf("cloud-config line %d: %s: %s", item.Line, origin, foreign.YAMLWithoutValues(err))
 		}
 		step, err := file.step(&left)
 		if err != nil {

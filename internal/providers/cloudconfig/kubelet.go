@@ -5,8 +5,9 @@ package cloudconfig
 import (
 	"cmp"
 	"regexp"
-	"strings"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // kubeletScript is the part of stateScript that prints the end of the kubelet's journal, without its lines of information and
@@ -25,15 +26,8 @@ fi 2>/dev/null`
 // longestKubeletError keeps the error within the note of an event.
 const longestKubeletError = 500
 
-var (
-	// journalLine has the seconds of the time, the program and the message. Further lines of a message do not match.
-	journalLine = regexp.MustCompile(`^(\d+)\.\d+ \S+ ([^\s\[]+)\[\d+\]: (.*)$`)
-	// errorLine matches errors of klog, also as JSON, of the command line, and of Go. Its groups omit the time and the process, with
-	// which the condition would change at each restart.
-	errorLine = regexp.MustCompile(`^[EF]\d{4} [^\]]*\] (.*)$|^\{"ts":.*?("msg":.*"err":.*)\}$|^((?:Error|panic|fatal error): .*)$`)
-	// refusedValue matches the kubelet's refusal of a flag's value, which it repeats in its reason. The value may be a secret.
-	refusedValue = regexp.MustCompile(`invalid argument .* for \\?"(?:-\w, )?(--[\w-]+)\\?" flag: .*?("?)$`)
-)
+// journalLine has the seconds of the time, the program and the message. Further lines of a message do not match.
+var journalLine = regexp.MustCompile(`^(\d+)\.\d+ \S+ ([^\s\[]+)\[\d+\]: (.*)$`)
 
 // kubeletError returns the last error of a kubelet that has exited repeatedly since it was configured; else "".
 func kubeletError(journal []string, configured, now time.Time) string {
@@ -46,17 +40,17 @@ func kubeletError(journal []string, configured, now time.Time) string {
 			continue
 		}
 		program, message := parts[2], parts[3]
-		if _, status, found := strings.Cut(message, "Main process exited, "); found && program == "systemd" {
+		if status, found := foreign.ServiceExit(message); found && program == "systemd" {
 			exits = append(exits, parseUnixTime(parts[1]))
 			cause, lastError = cmp.Or(lastError, status), ""
-		} else if found := errorLine.FindStringSubmatch(message); found != nil {
-			lastError = found[1] + found[2] + found[3]
+		} else if logged, found := foreign.KubeletError(message); found {
+			lastError = logged
 		}
 	}
 	if !keepsExiting(exits, now) {
 		return ""
 	}
-	cause = Redact(refusedValue.ReplaceAllString(cause, "invalid value for ${1}${2}"))
+	cause = Redact(foreign.WithoutKubeletFlagValue(cause))
 	if runes := []rune(cause); len(runes) > longestKubeletError {
 		return string(runes[:longestKubeletError]) + " ..."
 	}

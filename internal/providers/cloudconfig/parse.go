@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // The supported sections.
@@ -60,7 +62,7 @@ func Parse(data []byte, metadata Metadata) ([]Step, error) {
 	}
 	var document yaml.Node
 	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
-		return nil, fmt.Errorf("cloud-config is not valid YAML: %s", yamlCause(err))
+		return nil, fmt.Errorf("cloud-config is not valid YAML: %s", foreign.YAMLWithoutValues(err))
 	}
 	if len(document.Content) == 0 {
 		return nil, nil
@@ -201,18 +203,4 @@ func unknownFields(node *yaml.Node, known []string) []string {
 		}
 	}
 	return unknown
-}
-
-// yamlCause removes quoted values from a YAML error, because they may be secret.
-func yamlCause(err error) string {
-	text := strings.TrimPrefix(err.Error(), "yaml: ")
-	var kept []string
-	for part := range strings.Lines(text) {
-		if before, after, found := strings.Cut(part, "`"); found {
-			_, tail, _ := strings.Cut(after, "`")
-			part = before + "a value" + tail
-		}
-		kept = append(kept, strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(part), "unmarshal errors:")))
-	}
-	return strings.TrimSpace(strings.Join(kept, " "))
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // userItem is an item of users. Fields of varying type are nodes.
@@ -56,7 +58,7 @@ func parseUsers(node *yaml.Node) ([]Step, error) {
 		}
 		var user userItem
 		if err := item.Decode(&user); err != nil {
-			return nil, fmt.Errorf("cloud-config line %d: %s: %s", item.Line, origin, yamlCause(err))
+			return nil, fmt.Errorf("cloud-config line %d: %s: %s", item.Line, origin, foreign.YAMLWithoutValues(err))
 		}
 		step, err := user.step()
 		if err != nil {

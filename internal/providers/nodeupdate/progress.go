@@ -5,7 +5,6 @@ package nodeupdate
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -13,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 func (o Operator) report(ctx context.Context, machine *clusterv1.Machine, id string) (report protocol.Progress, err error) {
@@ -52,29 +52,11 @@ func (o Operator) Progress(ctx context.Context, machine *clusterv1.Machine, id s
 	return progress, nil
 }
 
-var (
-	// errorLine matches the errors of klog, zap, logrus, command lines and Go, without time and process.
-	errorLine = regexp.MustCompile(`^[EF]\d{4} [^\]]*\] (.*)|^\{.*?("msg":.*"err(?:or)?":".*?")[,}]|level=(?:error|fatal) (.*)|` +
-		`^((?:[Ee]rror|panic|fatal error|containerd|flag provided but not defined|invalid (?:boolean )?value)[: ].*)`)
-	// refusedValue matches the refusal of a flag's value, which may be a secret, and the name of a feature gate in it.
-	refusedValue = regexp.MustCompile(`invalid (?:argument|(?:boolean )?value) .* for (?:flag |\\?"(?:-\w, )?)?(--?[\w-]+)` +
-		`(?:.*(: (?:unrecognized feature gate: \w+|cannot set feature gate [\w ,]+)))?.*`)
-	// dumpedConfiguration matches the structures and files that programs print with a refusal. They can have keys.
-	dumpedConfiguration = regexp.MustCompile(`, path: &TypeMeta.*|(is missing) in '.*|(Invalid value): [\w.*&]*[{\[].*[}\]]`)
-)
-
 // describeFailure reads a problem, followed by the lines of a log. It adds the last error in those, or else the last line.
 func describeFailure(report string) string {
 	problem, log, _ := strings.Cut(strings.TrimSpace(report), "\n")
-	log = strings.ReplaceAll(log, "\n\t", " ") // klog continues a long error like this
-	cause := log[strings.LastIndex(log, "\n")+1:]
-	for line := range strings.Lines(log) {
-		if found := errorLine.FindStringSubmatch(line); found != nil {
-			cause = strings.Join(found[1:], "")
-		}
-	}
-	if cause != "" {
-		problem += ": " + refusedValue.ReplaceAllString(dumpedConfiguration.ReplaceAllString(cause, "$1$2"), "invalid value for $1$2")
+	if cause := foreign.LastLoggedError(log); cause != "" {
+		problem += ": " + cause
 	}
 	return shorten(problem, 400)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
@@ -191,8 +192,7 @@ func explain(err error, registry string, loginWorks bool) string {
 		return status
 	case errors.As(err, &request):
 		return phrase.FirstLine(request.Err.Error()) + "; check the network and HTTPS_PROXY, or name a mirror under images in clusterctl.yaml"
-	case strings.Contains(err.Error(), "does not match requested digest"), strings.Contains(err.Error(), "error verifying"):
-		// The library has no public types for these errors.
+	case foreign.WrongDigest(err):
 		return "the registry sent data with a wrong digest; its copy is damaged, or a proxy changes downloads"
 	}
 	return phrase.FirstLine(err.Error())

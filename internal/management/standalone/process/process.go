@@ -11,6 +11,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // Identity distinguishes a process from earlier and later ones with the same PID, by its start time. The kernel counts
@@ -122,7 +123,7 @@ func parseStat(content []byte) (processStat, error) {
 
 // notExistError converts the errors of /proc for a process that has just ended.
 func notExistError(err error) error {
-	if errors.Is(err, fs.ErrNotExist) || strings.Contains(err.Error(), "no such process") {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
 		return fs.ErrNotExist
 	}
 	return err

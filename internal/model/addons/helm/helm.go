@@ -138,7 +138,11 @@ const (
 )
 
 // Error is a failure with a reason for conditions.
-type Error struct{ Reason, Message string }
+type Error struct {
+	Reason, Message string
+	// OfSuccessor is true if an Uninstall has not started, because the release that would follow fails.
+	OfSuccessor bool `json:",omitempty"`
+}
 
 func (e *Error) Error() string { return e.Message }
 

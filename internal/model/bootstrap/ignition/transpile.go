@@ -16,6 +16,8 @@ import (
 	"github.com/flatcar/ignition/config/validate"
 	"github.com/flatcar/ignition/config/validate/report"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Limits of a Container Linux Config with its aliases expanded. Some checks of the transpiler take quadratic time.
@@ -58,7 +60,7 @@ func Transpile(text string, strict bool) (config v2.Config, ignored string, err 
 	case strict && len(found.Entries) > 0:
 		return v2.Config{}, "", fmt.Errorf("%s; correct it, or remove strict", describe(found, func(report.Entry) bool { return true }))
 	}
-	return config, describe(found, func(entry report.Entry) bool { return strings.HasPrefix(entry.Message, unknownKey) }), nil
+	return config, describe(found, func(entry report.Entry) bool { return foreign.IsUnknownIgnitionKey(entry.Message) }), nil
 }
 
 // Validate returns the errors that Ignition finds in a part of specification 2.3.
@@ -99,22 +101,9 @@ func checkYAML(text string) error {
 	return nil
 }
 
-const unknownKey = "Config has unrecognized key"
-
-var (
-	yamlLine = regexp.MustCompile(`^yaml: (?:unmarshal errors:\s+)?(line \d+: )`)
-	// citation matches the two ways in which the transpiler repeats its input: in quotes, and after a colon.
-	citation = regexp.MustCompile(`(?s) ?"(?:[^"\\]|\\.)*"|:.*`)
-	// causes replace the messages that are unclear without their citations.
-	causes = map[string]string{
-		unknownKey: "the key is unknown", "units": "the size is not like 10GiB", "parse": "invalid url",
-		"only one of the following can be set": "inline, remote and local exclude each other", "doesn't match the form": "it is not a GUID",
-	}
-)
-
 func lineOf(yamlError string) string {
-	if found := yamlLine.FindStringSubmatch(yamlError); found != nil {
-		return found[1]
+	if line := foreign.YAMLLine(yamlError); line > 0 {
+		return fmt.Sprintf("line %d: ", line)
 	}
 	return ""
 }
@@ -129,8 +118,7 @@ func describe(found report.Report, selected func(report.Entry) bool) string {
 		if !selected(entry) {
 			continue
 		}
-		text := citation.ReplaceAllString(entry.Message, "")
-		text = cmp.Or(causes[text], text)
+		text := foreign.IgnitionProblem(entry.Message)
 		if entry.Line > 0 {
 			text = fmt.Sprintf("line %d: %s", entry.Line, text)
 		}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // WebhookUnavailableReason is the reason of a failed write to an object whose webhook does not answer.
@@ -57,7 +58,7 @@ func (o *Object) conditionAt(path []string, conditionType string) (condition *me
 		}
 		switch read.Status {
 		case metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionUnknown:
-			read.Message = CleanMessage(read.Message)
+			read.Message = foreign.CleanProviderMessage(read.Message)
 			return &read, ""
 		default:
 			return nil, fmt.Sprintf("condition %s has status %q; it must be True, False or Unknown", conditionType, read.Status)
@@ -104,7 +105,7 @@ func (o *Object) Failure() *Failure {
 		return nil
 	}
 	reason = cmp.Or(truncate(reason, maxReasonLength), "UnknownError")
-	return &Failure{Reason: reason, Message: cmp.Or(truncate(CleanMessage(message), maxFailureLength), reason)}
+	return &Failure{Reason: reason, Message: cmp.Or(truncate(foreign.CleanProviderMessage(message), maxFailureLength), reason)}
 }
 
 func truncate(text string, limit int) string {

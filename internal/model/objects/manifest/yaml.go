@@ -6,12 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"sort"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // yaml decodes a document with one YAML value. The value comes from Kubernetes' library, as in kubectl, which implements
@@ -23,7 +24,7 @@ func (r *reader) yaml(d document) ([]value, error) {
 	}
 	one := value{document: r.documents, line: d.line + root.Line - 1}
 	if err := utilyaml.Unmarshal([]byte(d.text), &one.content); err != nil {
-		return nil, &Error{Document: one.document, Line: one.line, Problem: "invalid YAML or JSON: " + messageWithoutLine(err)}
+		return nil, &Error{Document: one.document, Line: one.line, Problem: "invalid YAML or JSON: " + foreign.YAMLProblem(err)}
 	}
 	return []value{one}, nil
 }
@@ -41,7 +42,7 @@ func (r *reader) syntax(d document) (*yaml.Node, error) {
 	root, err := parseYAML(d.text)
 	if err != nil {
 		line := errorLine(d.text, err)
-		return nil, wrong(line, "invalid YAML or JSON: %s%s", messageWithoutLine(err), syntaxHint(d.text, line))
+		return nil, wrong(line, "invalid YAML or JSON: %s%s", foreign.YAMLProblem(err), syntaxHint(d.text, line))
 	}
 	t := syntaxTree{reader: r, lineOffset: d.line - 1, measured: map[*yaml.Node]expandedSize{}, maxSize: 4*len(d.text) + 4<<20}
 	_, err = t.measure(root, 0)
@@ -65,24 +66,15 @@ func parseYAML(text string) (*yaml.Node, error) {
 	return root.Content[0], nil
 }
 
-// linePrefix matches the start of many errors of the YAML library. Its line number is often too low.
-var linePrefix = regexp.MustCompile(`^(error converting YAML to JSON: )?(yaml: )?(line \d+: )?`)
-
-func messageWithoutLine(err error) string {
-	return strings.Join(strings.Fields(linePrefix.ReplaceAllString(err.Error(), "")), " ")
-}
-
 // maxSearchedBytes limits the search for the line of an error.
 const maxSearchedBytes = 1 << 20
 
 // errorLine returns the line of an error: the last line of the shortest prefix of the text that has the same error.
 func errorLine(text string, fault error) int {
 	if len(text) > maxSearchedBytes {
-		line := 1
-		_, _ = fmt.Sscanf(fault.Error(), "yaml: line %d:", &line) // it stays 1 if the message has no line
-		return line
+		return max(foreign.YAMLLine(fault.Error()), 1)
 	}
-	lines, same := strings.SplitAfter(text, "\n"), messageWithoutLine(fault)
+	lines, same := strings.SplitAfter(text, "\n"), foreign.YAMLProblem(fault)
 	ends := make([]int, len(lines))
 	for i, end := 0, 0; i < len(lines); i++ {
 		end += len(lines[i])
@@ -90,7 +82,7 @@ func errorLine(text string, fault error) int {
 	}
 	found := sort.Search(len(lines), func(i int) bool {
 		_, err := parseYAML(text[:ends[i]])
-		return err != nil && messageWithoutLine(err) == same
+		return err != nil && foreign.YAMLProblem(err) == same
 	})
 	return min(found+1, len(lines))
 }

@@ -22,6 +22,9 @@ func Objects() []client.Object {
 	return slices.Concat(objectPolicy(), namespacePolicy(), hostsPolicy(), RecordObjects(), ReplicasObjects())
 }
 
+// LiftedByAnnotation reports whether a policy refuses deletions only while a Cluster has the annotation that protects it.
+func LiftedByAnnotation(policy string) bool { return policy == name || policy == name+"-namespaces" }
+
 // objectPolicy is for Clusters, and for objects with a Cluster's label, because the kinds of providers can be in any API group.
 func objectPolicy() []client.Object {
 	// The request for a collection has no name, so the message uses the name of the object.

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -181,7 +182,7 @@ func differences(ctx context.Context, c client.Client, object *unstructured.Unst
 			_ = unstructured.SetNestedField(applied.Object, replicas, "spec", "replicas") // without a spec, the apply differs anyway
 		}
 		err = applyAsKubectl(ctx, c, applied, client.DryRunAll, client.ForceOwnership)
-		if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && strings.Contains(err.Error(), "denied") { // many fields cannot change
+		if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && foreign.DeniedByAdmission(err) { // many fields cannot change
 			return live, []string{"values, as the server says: " + operations.ErrorText(operations.WithoutSecrets(err, object))}, nil
 		}
 		// The controllers complete the spec of a new object.

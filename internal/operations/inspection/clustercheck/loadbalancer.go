@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 var errNoAddress = errors.New("a Service of type LoadBalancer gets no address")
@@ -85,7 +85,7 @@ func (r *run) checkNodeAddresses(ctx context.Context) Result {
 
 // addressesUsedUp also looks for a Service with an address, because MetalLB's event is the same without any pool.
 func (r *run) addressesUsedUp(ctx context.Context) bool {
-	if !strings.Contains(r.withWarning(ctx, errNoAddress, "Service", "outside").Error(), "no available IPs") {
+	if !foreign.MetalLBLacksAddresses(r.withWarning(ctx, errNoAddress, "Service", "outside").Error()) {
 		return false
 	}
 	list, err := r.api.CoreV1().Services("").List(ctx, metav1.ListOptions{FieldSelector: "spec.type=LoadBalancer"})

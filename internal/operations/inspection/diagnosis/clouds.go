@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Refusal is a kind of error of a cloud. Its text begins a message.
@@ -116,7 +117,7 @@ func (a analysis) unreportedRefusal(object clustertree.Object, c metav1.Conditio
 		if event.Regarding.UID != object.GetUID() || seen.Before(changed) {
 			continue
 		}
-		c.Message = event.Reason + ": " + contract.CleanMessage(event.Note)
+		c.Message = event.Reason + ": " + foreign.CleanProviderMessage(event.Note)
 		if named, refused := withRefusal(object, c); refused {
 			found, changed = &named, seen
 		}

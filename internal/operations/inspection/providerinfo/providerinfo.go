@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/providers/nodelogs"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // logTail has the last attempts for many objects.
@@ -85,7 +86,7 @@ func lastError(log string, object *unstructured.Unstructured) string {
 		if err != nil {
 			text, _, _ = strings.Cut(entry[3], "\n") // a stack follows
 		}
-		return addons.Excerpt(contract.CleanMessage(nodelogs.Redact(text)))
+		return addons.Excerpt(foreign.CleanProviderMessage(nodelogs.Redact(text)))
 	}
 	return ""
 }

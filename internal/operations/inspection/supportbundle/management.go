@@ -28,14 +28,14 @@ const maxLogBytes = 2 << 20
 
 var quotedCommand = regexp.MustCompile(`((?:run|boot)cmd\[\d+\]: ).*`)
 
-// withoutCommands removes a step of a bootstrap and its output from each line. They cannot be learned if their objects are gone or unreadable.
-func withoutCommands(text string) string {
+// redactCommands removes a step of a bootstrap and its output from each line. They cannot be learned if their objects are gone or unreadable.
+func redactCommands(text string) string {
 	return quotedCommand.ReplaceAllString(text, "${1}"+plan.Redacted)
 }
 
 func (c *collector) addManagementLog(name, text string) {
 	text, cut := nodelogs.LastBytes(nodelogs.LastLines(text, c.Tail), maxLogBytes)
-	c.addLog(name, withoutCommands(text), cut)
+	c.addLog(name, redactCommands(text), cut)
 }
 
 // addHome omits the audit log, which names users, and has whole Secrets with some policies.
@@ -58,7 +58,7 @@ func (c *collector) addHome(ctx context.Context) {
 		c.miss("the log of the controllers", errors.New("without --detach it is on the terminal of slipway up, or in a journal that you may not read"))
 	}
 	if status, err := c.Status(ctx); !c.miss("management/status.txt", err) {
-		c.addLog("management/status.txt", withoutCommands(status), false)
+		c.addLog("management/status.txt", redactCommands(status), false)
 	}
 }
 

@@ -54,7 +54,7 @@ func (c *collector) addEvents(ctx context.Context) {
 			if c.Cluster != "" && !strings.HasPrefix(e.Regarding.Name, c.Cluster+"-") {
 				continue
 			}
-			note = withoutCommands(phrase.OneLine(note))
+			note = redactCommands(phrase.OneLine(note))
 		}
 		at := cmp.Or(ptr.Deref(e.Series, eventsv1.EventSeries{}).LastObservedTime.Time, e.DeprecatedLastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
 		line := fmt.Sprintf("%s %s %s/%s %s: %s", at.UTC().Format(time.RFC3339), e.Type, e.Regarding.Kind, e.Regarding.Name, e.Reason, c.redactor.Text(note))

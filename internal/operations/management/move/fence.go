@@ -5,17 +5,16 @@ package move
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Fence keeps others from waking a Cluster on the wrong side. Only FieldManager may change the spec or the mark of a Cluster with a
@@ -100,7 +99,7 @@ func (f policyFence) await(ctx context.Context, name types.NamespacedName) error
 		again := nameOf(cluster)
 		again.Object["spec"] = cluster.Object["spec"]
 		err = f.client.Create(ctx, again, client.DryRunAll)
-		if apierrors.IsForbidden(err) && strings.Contains(err.Error(), hasMovedText) {
+		if hasMoved(err) {
 			return nil
 		}
 		if err != nil && !isRefusal(err) {
@@ -112,6 +111,9 @@ func (f policyFence) await(ctx context.Context, name types.NamespacedName) error
 	}
 	return fmt.Errorf("the API server does not enforce the ValidatingAdmissionPolicy %s after %s; enable this admission plugin", fenceName, fencePatience)
 }
+
+// hasMoved reports whether the fence has refused the creation of a Cluster. Only its first validation applies to that.
+func hasMoved(err error) bool { return foreign.ForbiddenByPolicy(err) == fenceName }
 
 const hasMovedText = "slipway: this Cluster has moved to another management cluster"
 

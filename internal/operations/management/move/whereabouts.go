@@ -27,7 +27,7 @@ func Whereabouts(ctx context.Context, c client.Client, key client.ObjectKey) err
 	if apierrors.IsForbidden(err) { // the fence also answers the editors of a namespace
 		probe := named(clusterKind, key.Namespace, key.Name)
 		probe.Object["spec"] = map[string]any{"infrastructureRef": map[string]any{"apiGroup": "example.com", "kind": "Probe", "name": "probe"}}
-		if err := c.Create(ctx, probe, client.DryRunAll); err != nil && strings.Contains(err.Error(), hasMovedText) {
+		if err := c.Create(ctx, probe, client.DryRunAll); hasMoved(err) {
 			return fmt.Errorf("%s; ask an administrator for its kubeconfig", departureText(key, ""))
 		}
 	}

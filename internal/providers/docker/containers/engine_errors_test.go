@@ -6,6 +6,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 func TestEngineErrors(t *testing.T) {
@@ -17,7 +19,7 @@ func TestEngineErrors(t *testing.T) {
 		"open /dev/x: operation not permitted":   false,
 		"unable to apply caps: invalid argument": false,
 	} {
-		if got := isPrivilegeDenied(errors.New(text)); got != want {
+		if got := foreign.CapabilitiesDenied(errors.New(text)); got != want {
 			t.Errorf("%q: privilege denied is %t", text, got)
 		}
 	}
@@ -25,7 +27,7 @@ func TestEngineErrors(t *testing.T) {
 		"Address already in use": true,
 		"driver failed programming external connectivity: listen tcp 127.0.0.1:6443: bind: address already in use": false,
 	} {
-		if got := isAddressInUse(errors.New(text)); got != want {
+		if got := foreign.ContainerAddressInUse(errors.New(text)); got != want {
 			t.Errorf("%q: address in use is %t", text, got)
 		}
 	}
@@ -34,7 +36,7 @@ func TestEngineErrors(t *testing.T) {
 		"all predefined address pools have been fully subnetted",
 		"Pool overlaps with other one on this address space",
 	} {
-		if !isSubnetError(errors.New(text)) {
+		if !foreign.SubnetUnavailable(errors.New(text)) {
 			t.Errorf("%q is not recognized as a subnet error", text)
 		}
 	}

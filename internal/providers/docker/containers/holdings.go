@@ -12,6 +12,8 @@ import (
 	"sync"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Holdings are the objects of the engine that end with a management cluster, by name.
@@ -174,7 +176,7 @@ func (c *Client) removeHeldNetwork(ctx context.Context, id string) error {
 	if err := c.disconnectNodes(ctx, found.Network); err != nil {
 		return err
 	}
-	if err = c.removeNetwork(ctx, id); isNetworkInUse(err) {
+	if err = c.removeNetwork(ctx, id); foreign.NetworkInUse(err) {
 		return fmt.Errorf("%w: disconnect your own containers with: docker network disconnect %s CONTAINER", err, found.Network.Name)
 	}
 	return err

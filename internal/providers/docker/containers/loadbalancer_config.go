@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 const (
@@ -153,15 +155,7 @@ func (c *Client) RoutesTo(ctx context.Context, cluster Key, address netip.Addr) 
 
 // haproxyAlerts extracts the error messages from HAProxy's output.
 func haproxyAlerts(output string) string {
-	var kept []string
-	for line := range strings.Lines(output) {
-		if _, alert, found := strings.Cut(line, "[ALERT]"); found && !strings.Contains(alert, "rrors found") && !strings.Contains(alert, "rror(s) found") {
-			if _, text, numbered := strings.Cut(alert, ") : "); numbered {
-				alert = text
-			}
-			kept = append(kept, strings.TrimSpace(strings.ReplaceAll(alert, nextConfigPath+":", "line ")))
-		}
-	}
+	kept := foreign.HAProxyAlerts(output, nextConfigPath)
 	if len(kept) == 0 {
 		return lastLines(output, 5)
 	}

@@ -13,6 +13,8 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Mount is a file or directory of the engine's host that is mounted into a node.
@@ -176,7 +178,7 @@ func (c *Client) createMachineContainer(ctx context.Context, spec MachineSpec, i
 		})
 	}
 	created, err := create()
-	if isModulesDirMissing(err) {
+	if foreign.HostPathMissing(err, modulesDir) {
 		host.Mounts = slices.DeleteFunc(host.Mounts, func(m mount.Mount) bool { return m.Source == modulesDir })
 		created, err = create()
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/reachability"
 )
 
@@ -151,7 +152,7 @@ func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 			}
 		}
 		lastErr = err
-		retry := isNetworkAlreadyExists(err) || isNotFound(err) || isSubnetError(err) && !errors.As(err, new(*SubnetError))
+		retry := isNetworkAlreadyExists(err) || isNotFound(err) || foreign.SubnetUnavailable(err) && !errors.As(err, new(*SubnetError))
 		if !retry {
 			break
 		}
@@ -159,7 +160,7 @@ func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 	if errors.As(lastErr, new(*SubnetError)) {
 		return Network{}, lastErr
 	}
-	if isSubnetError(lastErr) {
+	if foreign.SubnetUnavailable(lastErr) {
 		return Network{}, &SubnetError{Network: name, Cause: lastErr}
 	}
 	return Network{}, fmt.Errorf("create network %s: %w", name, withHint(lastErr))
@@ -221,7 +222,7 @@ func (c *Client) findFreeSubnet(ctx context.Context) (netip.Prefix, error) {
 		Driver: "bridge", Labels: map[string]string{LabelManagementCluster: c.managementID, labelProbe: "true"},
 	})
 	if err != nil {
-		if isSubnetError(err) {
+		if foreign.SubnetUnavailable(err) {
 			return netip.Prefix{}, &SubnetError{Network: c.NetworkName(), Cause: err}
 		}
 		return netip.Prefix{}, fmt.Errorf("create network %s: %w", name, withHint(err))
@@ -304,7 +305,7 @@ func (c *Client) deleteNetwork(ctx context.Context) (deleted bool, err error) {
 			return false, err
 		}
 		err := c.removeNetwork(ctx, item.ID)
-		if isNetworkInUse(err) {
+		if foreign.NetworkInUse(err) {
 			return false, nil // by a container attached by hand
 		}
 		if err != nil {

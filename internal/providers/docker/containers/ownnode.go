@@ -13,6 +13,8 @@ import (
 
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 const (
@@ -110,7 +112,7 @@ func (c *Client) ensureNodeConnected(ctx context.Context) error {
 		// The node keeps its default route. Engines before version 28 ignore the priority and compare the networks' names.
 		EndpointConfig: &network.EndpointSettings{Aliases: []string{nodeAlias}, GwPriority: -1},
 	})
-	if err != nil && !containsFold(err.Error(), "already exists in network") { // another process on this node was faster
+	if err != nil && !foreign.AlreadyInNetwork(err) { // another process on this node was faster
 		return err
 	}
 	c.log.Info("connected this node to the clusters' network", "node", c.node.Name, "network", c.NetworkName())

@@ -10,13 +10,15 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // remove deletes a container and its anonymous volumes and waits until it is gone.
 func (c *Client) remove(ctx context.Context, id string) error {
 	return c.callEngine(ctx, c.timeouts.write, func(ctx context.Context) error {
 		err := c.forceRemove(ctx, id)
-		if isKillTimeout(err) {
+		if foreign.KillTimedOut(err) {
 			return c.thawAndRemove(ctx, id, err)
 		}
 		return err

@@ -10,6 +10,8 @@ import (
 	"net/netip"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // startCreated starts a container that has never run. It recreates the container if its address was taken or its
@@ -20,7 +22,7 @@ func (c *Client) startCreated(ctx context.Context, id string, endpoint netip.Add
 	if err == nil {
 		return nil
 	}
-	recreatingHelps := isPrivilegeDenied(err) || errors.Is(err, errAddressTaken) || isAddressInUse(err) || isNotFound(err)
+	recreatingHelps := foreign.CapabilitiesDenied(err) || errors.Is(err, errAddressTaken) || foreign.ContainerAddressInUse(err) || isNotFound(err)
 	if !recreatingHelps {
 		return err
 	}
@@ -29,7 +31,7 @@ func (c *Client) startCreated(ctx context.Context, id string, endpoint netip.Add
 	if inspectErr != nil {
 		return errors.Join(err, inspectErr)
 	}
-	if isPrivilegeDenied(err) {
+	if foreign.CapabilitiesDenied(err) {
 		if created.Container.HostConfig == nil || !created.Container.HostConfig.Privileged {
 			return err // unprivileged too: the host allows neither
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // readTimeout limits a command that only reads, with its connection.
@@ -153,7 +154,7 @@ func run(ctx context.Context, node cloudconfig.Node, reason, script string, stdi
 	}
 	text := strings.Join(strings.Fields(cloudconfig.Redact(string(stderr))), " ")
 	switch {
-	case strings.Contains(text, "No space left on device"):
+	case foreign.DiskFull(text):
 		text = "the host's disk is full; free some space in /var/lib and /opt"
 	case text == "":
 		text = fmt.Sprintf("a script on the host ended with exit code %d", code)

@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -19,6 +18,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Server is an account on an SSH server.
@@ -124,7 +124,7 @@ func (t timing) loginWith(ctx context.Context, dial dialer, server Server, signe
 		return nil, &hosts.Problem{Reason: hostsv1.HostKeyChangedReason,
 			Message: fmt.Sprintf("%s has the key %s instead of %s", server, ssh.FingerprintSHA256(*presented.Load()), ssh.FingerprintSHA256(pinned)),
 			Remedy:  "if it was installed again, accept the new key with slipway host add; else another machine has its address"}
-	case strings.Contains(err.Error(), "unable to authenticate"), strings.Contains(strings.ToLower(err.Error()), "too many authentication failures"):
+	case foreign.SSHLoginRefused(err):
 		return nil, refusal(server, signers)
 	}
 	return nil, unreachable(server, err)

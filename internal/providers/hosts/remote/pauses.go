@@ -7,12 +7,13 @@ import (
 	"errors"
 	"maps"
 	"net"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // maxDoublings ends the growth at 32 seconds. ufw's limit counts the attempts of the last 30, also rejected ones.
@@ -54,7 +55,7 @@ func (p *pauses) around(target Target, first time.Duration, dial dialer) dialer 
 // isRefusal includes that which a jump host reports, in the words of its system.
 func isRefusal(err error) bool {
 	if channel, answered := errors.AsType[*ssh.OpenChannelError](err); answered {
-		return channel.Reason == ssh.ConnectionFailed && strings.Contains(channel.Message, "refused")
+		return channel.Reason == ssh.ConnectionFailed && foreign.JumpTargetRefused(channel.Message)
 	}
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, refusedOnWindows)
 }

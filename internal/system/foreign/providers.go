@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package contract
+package foreign
 
 import (
 	"regexp"
@@ -18,8 +18,8 @@ var (
 	requestID = regexp.MustCompile(`RequestID: [-\w]*, `)
 )
 
-// CleanMessage returns the message of a provider without credentials and the ID of its request.
-func CleanMessage(message string) string {
+// CleanProviderMessage returns the message of a provider without credentials and the ID of its request.
+func CleanProviderMessage(message string) string {
 	if slices.ContainsFunc(credentialSigns, func(sign string) bool { return strings.Contains(message, sign) }) {
 		message = credential.ReplaceAllString(message, "${1}[redacted]")
 	}
