@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -117,7 +116,7 @@ func (b *balancer) writeOne(ctx context.Context, now time.Time, v serviceStatus)
 		case err == nil:
 			unguarded = errUnguarded
 			v.addresses, v.reason, v.message = nil, reasonUnguarded, errUnguarded.Error()
-		case !strings.Contains(err.Error(), "the policy is in effect"):
+		case !refusedByPolicy(err, balancerName):
 			return err
 		}
 	}

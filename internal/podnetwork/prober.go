@@ -124,9 +124,9 @@ func (p *prober) receive(packet []byte, from netip.Addr, throughTunnel bool) {
 	if way == nil {
 		return
 	}
-	if message, ok := way.decode(packet); ok {
+	if probe, ok := way.decode(packet); ok {
 		before := way.tunneled()
-		way.receive(message, throughTunnel)
+		way.receive(probe, throughTunnel)
 		p.signal(way.tunneled() != before)
 		if message&probeAnswer == 0 {
 			p.send(way, probeAnswer, throughTunnel)

@@ -5,7 +5,6 @@ package volumes
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -38,7 +37,7 @@ func (j *job) drill(ctx context.Context) error {
 	s.onReport = func(report protocol.VolumeReport) { j.progress(report.Done) }
 	report, err := j.runOn(ctx, machine, s)
 	switch {
-	case err != nil && strings.Contains(err.Error(), protocol.FailsDrill):
+	case reasonOf(err) == protocol.FailsDrill:
 		return fmt.Errorf("%w; check the disk of the volume, and then save it again with: %s --verify-all", err, j.command("backup"))
 	case err != nil:
 		_, _ = j.measure(ctx, machine) // if that fails too, the next survey removes the copy

@@ -9,7 +9,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -84,7 +83,7 @@ func (j *job) transfer(ctx context.Context, source, target access.Node, v volume
 	select {
 	case cause := <-received:
 		neverListened := port.Load() == 0
-		receiverFailed := cause != nil && (ctx.Err() != nil || !strings.Contains(cause.Error(), "the transfer was interrupted"))
+		receiverFailed := cause != nil && (ctx.Err() != nil || reasonOf(cause) != protocol.Interrupted)
 		if neverListened || receiverFailed {
 			return cause
 		}

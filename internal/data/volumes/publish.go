@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/utils/ptr"
@@ -57,7 +56,7 @@ func (j *job) check(ctx context.Context, s session, percentPerMonth int32) error
 		s.Samples = append(s.Samples, sample(r.packs(ctx).count, percentPerMonth, last, j.Record.Saved))
 	}
 	_, err := j.runOn(ctx, j.Record.Source.Machine, s)
-	damaged := err != nil && strings.Contains(err.Error(), protocol.FailsCheck)
+	damaged := reasonOf(err) == protocol.FailsCheck
 	if damaged {
 		err = fmt.Errorf("%w; after an interrupted prune, run `%s`, or else repair it with restic, or choose another folder or prefix", err, j.command("prune"))
 	}

@@ -101,9 +101,21 @@ func (j *job) run(ctx context.Context, node access.Node, s session) (none protoc
 	case report != nil && report.Problem == "":
 		return *report, nil
 	case report != nil:
-		return none, fmt.Errorf("Machine %s: %s", node.Name, report.Problem)
+		return none, agentError{report.Reason, fmt.Errorf("Machine %s: %s", node.Name, report.Problem)}
 	}
 	return none, cmp.Or(context.Cause(ctx), fmt.Errorf("Machine %s: %w", node.Name, cmp.Or(err, io.ErrUnexpectedEOF)))
+}
+
+// agentError is a problem that the agent has reported.
+type agentError struct {
+	reason protocol.VolumeReason
+	error
+}
+
+// reasonOf returns the agent's reason for an error, which may be nil.
+func reasonOf(err error) protocol.VolumeReason {
+	reported, _ := errors.AsType[agentError](err)
+	return reported.reason
 }
 
 // serve returns when the connection is closed, or has been silent for 40 seconds.

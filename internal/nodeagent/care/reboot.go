@@ -39,7 +39,7 @@ func (c care) startReboot(id string) {
 	}
 	c.refuseDuringPatch()
 	if work := c.busy(); work != "" {
-		c.Failf("%s", protocol.BusyRefusal+work)
+		c.Failf("%w: %s", protocol.ErrBusy, work)
 	}
 	c.startUnit(protocol.RebootUnit, "reboot-unit", id, resume)
 }
@@ -50,7 +50,7 @@ func (c care) reboot(id string, server APIServer) {
 	// Work may have begun since the request. The permission to stop a control plane is too old after a wait.
 	defer c.lockPackages()()
 	if work := c.busy(); work != "" {
-		c.Failf("%s", protocol.BusyRefusal+work)
+		c.Failf("%w: %s", protocol.ErrBusy, work)
 		return
 	}
 	if c.Has(node.Manifest(node.Manifests, node.APIServer)) {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/heal"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/restore"
 	"github.com/slipway-project/slipway/internal/nodeagent/update"
 	"github.com/slipway-project/slipway/internal/nodeagent/volume"
@@ -31,11 +32,21 @@ const usage = "usage: slipway-host install | import SHA256 VERSION | handover | 
 func Main() {
 	log.SetFlags(0) // the journal adds the time
 	syscall.Umask(0o022)
-	if err := run(os.Args[1:]); err != nil {
+	err := run(os.Args[1:])
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "slipway-host:", err)
-		os.Exit(1)
 	}
-	os.Exit(0)
+	os.Exit(exitCode(err))
+}
+
+func exitCode(err error) int {
+	switch {
+	case err == nil:
+		return 0
+	case errors.Is(err, protocol.ErrBusy):
+		return protocol.ExitBusy
+	}
+	return 1
 }
 
 func run(args []string) error {

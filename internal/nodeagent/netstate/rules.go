@@ -23,9 +23,9 @@ type rule struct {
 func listRules() ([]rule, error) {
 	request := nl.NewNetlinkRequest(unix.NFNL_SUBSYS_NFTABLES<<8|unix.NFT_MSG_GETRULE, unix.NLM_F_DUMP)
 	request.AddData(&nl.Nfgenmsg{})
-	messages, err := request.Execute(unix.NETLINK_NETFILTER, 0)
+	replies, err := request.Execute(unix.NETLINK_NETFILTER, 0)
 	var rules []rule
-	for _, m := range messages {
+	for _, m := range replies {
 		if len(m) < nl.SizeofNfgenmsg {
 			continue
 		}

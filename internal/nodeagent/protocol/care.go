@@ -2,6 +2,8 @@
 
 package protocol
 
+import "errors"
+
 const (
 	// PatchFolder has a folder for each patch command.
 	PatchFolder = "/var/lib/slipway/host/patch"
@@ -41,5 +43,8 @@ elif command -v rpm >/dev/null; then
 fi
 `
 
-// BusyRefusal precedes Care.Busy in the refusal of a reboot.
-const BusyRefusal = "the reboot has to wait: "
+// ErrBusy refuses a reboot while there is a Care.Busy. The agent then ends with ExitBusy.
+var ErrBusy = errors.New("the reboot has to wait")
+
+// ExitBusy is the exit code for ErrBusy.
+const ExitBusy = 75

@@ -26,11 +26,17 @@ const (
 	RepositoryPath = "/repository/"
 )
 
-// FailsCheck is a part of the Problem of a damaged repository.
-const FailsCheck = "the repository fails its check"
+// VolumeReason classifies the problems for which the controllers do more than show them.
+type VolumeReason string
 
-// FailsDrill is a part of the Problem of a backup that differs from its volume.
-const FailsDrill = "the backup lacks the content of a file that has not changed since"
+const (
+	// FailsCheck is a damaged repository.
+	FailsCheck VolumeReason = "FailsCheck"
+	// FailsDrill is a backup that differs from its volume.
+	FailsDrill VolumeReason = "FailsDrill"
+	// Interrupted is a transfer whose other side has ended early.
+	Interrupted VolumeReason = "Interrupted"
+)
 
 // VolumeJob is the work of one command.
 type VolumeJob struct {
@@ -80,6 +86,7 @@ type Pause struct {
 type VolumeReport struct {
 	Ended   bool
 	Problem string
+	Reason  VolumeReason
 	Port    int
 	Pause   Pause
 	// Done counts the bytes that were read, and Sent the ones that were new.

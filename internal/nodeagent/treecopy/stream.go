@@ -12,6 +12,7 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"encoding/gob"
+	"errors"
 	"fmt"
 	"math/bits"
 	"strings"
@@ -120,13 +121,16 @@ func readManifest(from *bufio.Reader) (*manifest, error) {
 	return m, cmp.Or(m.err, err)
 }
 
+// ErrInterrupted reports a stream that has ended early.
+var ErrInterrupted = errors.New("the transfer was interrupted")
+
 func (m *manifest) advance() {
 	if m.next.End {
 		return
 	}
 	m.next = message{}
 	if err := m.decoder.Decode(&m.next); err != nil {
-		m.next, m.err = message{End: true}, fmt.Errorf("the transfer was interrupted: %w", err)
+		m.next, m.err = message{End: true}, fmt.Errorf("%w: %w", ErrInterrupted, err)
 	}
 }
 

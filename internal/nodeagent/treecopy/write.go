@@ -208,7 +208,7 @@ func (w *writer) writeContent(file int, e *entry) (err error) {
 
 func (w *writer) copyBlocks(file int, data []byte, offset int64) error {
 	if _, err := io.ReadFull(w.content, data); err != nil {
-		return fmt.Errorf("the transfer was interrupted: %w", err)
+		return fmt.Errorf("%w: %w", ErrInterrupted, err)
 	}
 	for len(data) > 0 {
 		count, err := unix.Pwrite(file, data, offset)

@@ -11,7 +11,6 @@ import (
 	"encoding/json"
 	"log"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
@@ -121,12 +120,10 @@ type blamed string
 
 func (b blamed) Error() string { return string(b) }
 
-var chatter = regexp.MustCompile(`^[IW]\d{4} `)
-
 func (u *update) blame(problem, messages string) {
 	var kept strings.Builder
 	for line := range strings.SplitSeq(messages, "\n") {
-		if !chatter.MatchString(line) {
+		if !isChatter(line) {
 			kept.WriteString(line[:min(len(line), 1000)] + "\n")
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -22,16 +21,6 @@ const untried = attempt + "/untried"
 
 // noTrial is the way past a wrong refusal. Users add it to their files.
 const noTrial = "/etc/slipway/no-trial"
-
-var (
-	// lonely matches the last words of a program that misses its peers or its disk in the sandbox.
-	lonely = regexp.MustCompile(`connection refused|network is unreachable|no route to host|dial (tcp|udp|unix)|deadline exceeded|` +
-		`cannot fetch cluster info|no default routes|no space left on device`)
-	// badFlag matches the refusals that depend on no file.
-	badFlag = regexp.MustCompile(`unknown (shorthand )?flag|flag provided but not defined|unrecognized feature gate|cannot set feature gate`)
-	// badPlugin is only a warning for containerd, which then serves no kubelet.
-	badPlugin = regexp.MustCompile(`failed to load plugin.*?((?:invalid (?:plugin|cri image) config|toml: ).*)"`)
-)
 
 // trial does the update in a sandbox, and starts the new programs there. They have no common option that only checks their settings.
 type trial struct {
@@ -102,8 +91,8 @@ func (u *update) conclusive(err error) bool {
 }
 
 func (t trial) judge(program string, result sandbox.Result, err error) (accepted bool) {
-	if last := node.LastLines(result.Messages, 1); result.Failed && lonely.MatchString(last) {
-		t.skip(fmt.Errorf("%s ended with %q", program, lonely.FindString(last)))
+	if missed := missedInSandbox(result.Messages); result.Failed && missed != "" {
+		t.skip(fmt.Errorf("%s ended with %q", program, missed))
 		return false
 	} else if result.Failed {
 		t.blame(program+" refuses the new settings", result.Messages)
@@ -150,8 +139,8 @@ func (t trial) tryContainerd() {
 	}
 	// Plugins check their settings only at the start. Other failures can be due to the sandbox.
 	result, err := t.box.Start(nil, "containerd", "--root=/trial/root", "--state=/trial/state", "--address=/trial/socket")
-	if refusal := badPlugin.FindStringSubmatch(result.Messages); t.conclusive(err) && refusal != nil {
-		t.blame("containerd refuses the new settings", refusal[1])
+	if refusal := pluginRefusal(result.Messages); t.conclusive(err) && refusal != "" {
+		t.blame("containerd refuses the new settings", refusal)
 	}
 }
 

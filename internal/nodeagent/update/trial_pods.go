@@ -111,7 +111,7 @@ func (t trial) tryPod(pod node.Pod, layers, env []string) {
 	result, err := startServer(container, env, argv)
 	_ = os.RemoveAll(container.At("/trial")) // etcd's log takes 128 MB
 	if len(pod.Spec.Containers)+len(pod.Spec.InitContainers) > 1 || strings.Contains(fmt.Sprint(main.Command, main.Args, main.Env), "$(") {
-		result.Failed = result.Failed && badFlag.MatchString(result.Messages)
+		result.Failed = result.Failed && refusesFlag(result.Messages)
 	}
 	t.judge(main.Name, result, err)
 }
@@ -125,7 +125,7 @@ func startServer(container sandbox.Box, env, argv []string) (sandbox.Result, err
 	}
 	argv = append(argv, "--feature-gates="+needsEtcd+"=false", "--encryption-provider-config=", "--encryption-provider-config-automatic-reload=false")
 	result, err = container.Start(env, argv...)
-	result.Failed = result.Failed && !strings.Contains(node.LastLines(result.Messages, 1), needsEtcd)
+	result.Failed = result.Failed && !refusesGate(result.Messages, needsEtcd)
 	return result, err
 }
 

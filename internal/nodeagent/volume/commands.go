@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
@@ -22,9 +21,6 @@ const (
 	commandTimeout = time.Hour
 	keptOutput     = 64 << 10
 )
-
-// exitStatus matches the last line of crictl, whose own status is 1 for each failure.
-var exitStatus = regexp.MustCompile(`command terminated with exit code (\d{1,3})\W*$`)
 
 // inContainer quotes no output, which may have the application's data. The end of the job interrupts no command.
 func (s *session) inContainer(name string, argv []string) error {
@@ -42,11 +38,11 @@ func (s *session) inContainer(name string, argv []string) error {
 		return nil
 	}
 	outcome := "could not be run"
-	status := exitStatus.FindSubmatch(output)
+	status := statusInContainer(output)
 	if ctx.Err() != nil {
 		outcome = "has not ended within an hour"
-	} else if status != nil {
-		outcome = "has exited with status " + string(status[1])
+	} else if status != "" {
+		outcome = "has exited with status " + status
 	} else {
 		output = fmt.Appendln(output, "crictl:", err)
 	}

@@ -36,7 +36,7 @@ func (s *session) drill(ctx context.Context) (err error) {
 	found, err := treecopy.Compare(ctx, s.Folders[0], filepath.Join(work.Name(), treecopy.Data), began.Add(-s.Age-unseenWrites))
 	s.result.Drill.Files, s.result.Drill.Equal, s.result.Drill.New = found.Files, found.Equal, found.New
 	if err == nil && found.Wrong > 0 {
-		return fmt.Errorf("%s: %.200q, of %d in all", protocol.FailsDrill, found.FirstWrong, found.Wrong)
+		return fmt.Errorf("%w: %.200q, of %d in all", errFailsDrill, found.FirstWrong, found.Wrong)
 	}
 	return err
 }

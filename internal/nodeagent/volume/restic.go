@@ -146,7 +146,7 @@ func (s *session) follow(output io.Reader) (problem string) {
 		if m.Snapshot != "" {
 			s.result.Snapshots = append(s.result.Snapshots, m.Snapshot)
 		}
-		if text := cmp.Or(m.Error.Message, m.Message); s.Verb != "backup" || !strings.HasSuffix(text, syscall.ENOENT.Error()) && m.Code != incomplete {
+		if text := cmp.Or(m.Error.Message, m.Message); s.Verb != "backup" || !resticMissesFile(text) && m.Code != incomplete {
 			problem = cmp.Or(problem, text)
 		}
 	}
@@ -166,10 +166,10 @@ func explain(verb string, err error, problem string) error {
 	case exit.ExitCode() == wrongPassword:
 		return errors.New("the cluster's key does not open the repository; " +
 			"keep a copy of it and put the earlier key into its Secret, or choose another folder or prefix")
-	case strings.Contains(problem, syscall.ENOSPC.Error()):
+	case resticLacksSpace(problem):
 		return syscall.ENOSPC
 	case verb == "check":
-		return fmt.Errorf("%s: %.300q", protocol.FailsCheck, cmp.Or(problem, err.Error()))
+		return fmt.Errorf("%w: %.300q", errFailsCheck, cmp.Or(problem, err.Error()))
 	}
 	return fmt.Errorf("restic %s has failed: %.300q", verb, cmp.Or(problem, err.Error()))
 }

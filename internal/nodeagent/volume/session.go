@@ -84,10 +84,27 @@ func (s *session) run(ctx context.Context, cancel func()) error {
 	if err := s.work(ctx); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		s.result.Problem = "its disk is full; free space or inodes below /var/lib, or choose another Machine"
 	} else if err != nil {
-		s.result.Problem = err.Error()
+		s.result.Problem, s.result.Reason = err.Error(), reasonOf(err)
 	}
 	s.result.Ended = true
 	return s.report(ctx, s.result)
+}
+
+var (
+	errFailsCheck = errors.New("the repository fails its check")
+	errFailsDrill = errors.New("the backup lacks the content of a file that has not changed since")
+)
+
+func reasonOf(err error) protocol.VolumeReason {
+	switch {
+	case errors.Is(err, errFailsCheck):
+		return protocol.FailsCheck
+	case errors.Is(err, errFailsDrill):
+		return protocol.FailsDrill
+	case errors.Is(err, treecopy.ErrInterrupted):
+		return protocol.Interrupted
+	}
+	return ""
 }
 
 func (s *session) work(ctx context.Context) error {

@@ -69,5 +69,17 @@ func (n Node) Run(ctx context.Context, script string, stdin io.Reader, stdout io
 	} else if text == "" {
 		text = "the program has given no reason"
 	}
-	return fmt.Errorf("exit code %d on %s: %s", code, n.Name, strings.ToValidUTF8(text[max(0, len(text)-longest):], ""))
+	return &ExitError{Node: n.Name, Code: code, Output: strings.ToValidUTF8(text[max(0, len(text)-longest):], "")}
+}
+
+// ExitError is the failure of a script.
+type ExitError struct {
+	Node string
+	Code int
+	// Output is the end of its standard error, on one line.
+	Output string
+}
+
+func (e *ExitError) Error() string {
+	return fmt.Sprintf("exit code %d on %s: %s", e.Code, e.Node, e.Output)
 }

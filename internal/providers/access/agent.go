@@ -11,7 +11,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -20,16 +19,16 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
-// callScript runs the agent of a version, its first argument. Without one it reports the architecture and the size of an unfinished upload.
-// Tests set SLIPWAY_ROOT.
+// callScript runs the agent of a version, its first argument. Without one it ends with exitNoAgent, after the architecture and the
+// size of an unfinished upload. Tests set SLIPWAY_ROOT.
 const callScript = `file=${SLIPWAY_ROOT:-}` + protocol.Program + `.$1; shift
 [ ! -x "$file" ] || exec "$file" "$@"
-echo "no agent: $(uname -m) $(stat -c %s "$file.part" 2>/dev/null || echo 0)" >&2; exit 1`
+echo "no agent: $(uname -m) $(stat -c %s "$file.part" 2>/dev/null || echo 0)" >&2; exit 76`
+
+const exitNoAgent = 76
 
 // ErrNoAgent distinguishes a living machine from one that does not answer.
 var ErrNoAgent = errors.New("the machine answers, but cannot get the agent")
-
-var noAgent = regexp.MustCompile(`no agent: (\w+) (\d+)$`)
 
 // sendScript has the arguments version, offset, size and SHA-256. It writes in parts, because etcd would wait behind a whole program in the
 // disk's queue. The name of the version comes last, and units use the name without one.
@@ -70,12 +69,16 @@ type Call struct {
 // Run runs a command.
 func (a Agent) Run(ctx context.Context, node Node, call Call) error {
 	err := a.run(ctx, node, call)
-	missing := noAgent.FindStringSubmatch(fmt.Sprint(err))
-	if missing == nil {
+	exit, ended := errors.AsType[*ExitError](err)
+	if !ended || exit.Code != exitNoAgent {
 		return err
 	}
-	offset, _ := strconv.ParseInt(missing[2], 10, 64)
-	if err := a.send(ctx, node, missing[1], offset); err != nil {
+	fields := strings.Fields(exit.Output)
+	if len(fields) < 2 {
+		return err
+	}
+	offset, _ := strconv.ParseUint(fields[len(fields)-1], 10, 63)
+	if err := a.send(ctx, node, fields[len(fields)-2], int64(offset)); err != nil {
 		return fmt.Errorf("%w %s: %w", ErrNoAgent, protocol.Program, err)
 	}
 	return a.run(ctx, node, call)

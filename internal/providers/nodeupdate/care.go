@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 
@@ -47,7 +48,20 @@ func (c Care) Operate(ctx context.Context, operation plan.Operation) error {
 	default:
 		return fmt.Errorf("perform %T: this is no operation for the maintenance of a host", operation)
 	}
-	return c.Agent.Run(ctx, on.node, call)
+	return withBusyReason(c.Agent.Run(ctx, on.node, call))
+}
+
+// busyError is the refusal of a reboot that a later request may get.
+type busyError struct{ error }
+
+// FailureReason passes the reason to the next plan.
+func (busyError) FailureReason() string { return hostcare.BusyReason }
+
+func withBusyReason(err error) error {
+	if exit, ok := errors.AsType[*access.ExitError](err); ok && exit.Code == protocol.ExitBusy {
+		return busyError{err}
+	}
+	return err
 }
 
 // Report returns the boot of a host, and the state of a patch command. patchID may be empty.

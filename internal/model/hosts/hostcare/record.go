@@ -128,6 +128,9 @@ func (r Record) At(step Step, now time.Time) Record {
 	return r
 }
 
+// BusyReason is that of a failed Reboot which has to wait for a package manager or another program.
+const BusyReason = "HostBusy"
+
 // Reason returns that of conditions and outcomes.
 func (r Record) Reason() string {
 	switch {

@@ -3,7 +3,6 @@
 package hostmachine
 
 import (
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,7 +18,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 )
 
@@ -55,7 +53,7 @@ func currentAttempt(s Snapshot) (attempt repair.Attempt, begins bool) {
 	next := repair.Attempt{Step: repair.RestartingServices, Since: s.Now.UTC().Truncate(time.Second), BootID: s.Recovery.BootID}
 	switch {
 	case last.Step == repair.Rebooting && !last.Sent && s.Now.Sub(last.Since) > time.Minute &&
-		s.LastFailure != nil && strings.Contains(s.LastFailure.Message, protocol.BusyRefusal): // this must not lead to a replacement
+		s.LastFailure != nil && s.LastFailure.Reason == hostcare.BusyReason: // this must not lead to a replacement
 		last.Since = next.Since
 		return last, true
 	case s.Now.Before(last.Deadline()) && (last.Step == repair.Rebooting || !isUnreachable(s.Host)):
