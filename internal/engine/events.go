@@ -192,12 +192,8 @@ func enumerate(items []string) string {
 	return strings.Join(items[:len(items)-1], ", ") + " and " + items[len(items)-1]
 }
 
-// adviceStart matches where a message goes on from a problem to an instruction: "Secret x does not exist; restore it".
-var adviceStart = regexp.MustCompile(`[;:] (add|change|check|connect|correct|create|delete|free|look|make|manage|narrow|put|raise|remove|repair|` +
-	`replace|restore|resume|run|set|start|undo|upgrade|upload|use|write|to [a-z][^;:]*,) `)
-
-// withoutAdvice returns the beginning of a message that states the problem, if a condition in the status, which may be nil, has the rest.
-// It must stay a prefix: slipway why finds the event of a condition by its text.
+// withoutAdvice omits the last clause of a message, which names the next step, if a condition in the status has the whole message.
+// The status may be nil.
 func withoutAdvice(message string, status *unstructured.Unstructured) string {
 	if status == nil {
 		return message
@@ -206,20 +202,12 @@ func withoutAdvice(message string, status *unstructured.Unstructured) string {
 	list, _ := field.([]any)
 	inCondition := slices.ContainsFunc(list, func(item any) bool {
 		condition, _ := item.(map[string]any)
-		shown, _ := condition["message"].(string)
-		return strings.Contains(shown, message)
+		return condition["message"] == message
 	})
-	if !inCondition {
+	problem := message[:max(strings.LastIndex(message, "; "), 0)]
+	inAside := strings.Count(problem, "(") != strings.Count(problem, ")") || strings.Count(problem, `"`)%2 != 0
+	if !inCondition || problem == "" || inAside {
 		return message
 	}
-	for _, match := range adviceStart.FindAllStringIndex(message, -1) {
-		problem := message[:match[0]]
-		inAside := strings.Count(problem, "(") != strings.Count(problem, ")") || strings.Count(problem, `"`)%2 != 0
-		// After a few words, it is rather a step in a chain of errors: "Machine a: create container: no space left".
-		inErrorChain := message[match[0]] == ':' && len(strings.Fields(problem)) < 4
-		if !inAside && !inErrorChain {
-			return problem
-		}
-	}
-	return message
+	return problem
 }

@@ -73,14 +73,13 @@ func TestEventsLeaveAdviceToConditions(t *testing.T) {
 	}
 	// An empty result stands for the whole message.
 	for message, want := range map[string]string{
-		"Secret a does not exist; restore it":                           "Secret a does not exist",
-		"ClusterClass a does not exist: create it, or correct the name": "ClusterClass a does not exist",
-		"volumes would be lost: shop/data; to keep the data, move it":   "volumes would be lost: shop/data",
-		"no CRD exists (it is old; correct the reference); create it":   "no CRD exists (it is old; correct the reference)",
-		"etcd is full; unused space is being freed":                     "",
-		"Machine a: create container: no space left":                    "",
+		"Secret a does not exist; restore it":                         "Secret a does not exist",
+		"volumes would be lost: shop/data; to keep the data, move it": "volumes would be lost: shop/data",
+		"no CRD exists (it is old; correct the reference); create it": "no CRD exists (it is old; correct the reference)",
+		"no CRD exists (it is old; correct the reference)":            "",
+		"Machine a: create container: no space left":                  "",
 	} {
-		if got := withoutAdvice(message, statusWith("* "+message)); got != cmp.Or(want, message) {
+		if got := withoutAdvice(message, statusWith(message)); got != cmp.Or(want, message) {
 			t.Errorf("%q becomes %q", message, got)
 		}
 		if withoutAdvice(message, statusWith("another text")) != message || withoutAdvice(message, nil) != message {
