@@ -132,7 +132,7 @@ func (b *builder) run(ctx context.Context, namespace, command string) string {
 	}
 	failure := ""
 	for lines := bufio.NewScanner(output); lines.Scan(); {
-		if line, begins := strings.CutPrefix(lines.Text(), "slipway: "); begins || failure != "" {
+		if line, begins := strings.CutPrefix(lines.Text(), cli.ErrorMark); begins || failure != "" {
 			failure = fmt.Sprintf("%.600s", strings.TrimSpace(failure+" "+line))
 		} else {
 			b.runner.Update(command, func(job *jobs.Job[string]) { job.State = fmt.Sprintf("%.200s", line) })

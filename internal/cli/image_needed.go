@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/clusters/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -190,7 +191,10 @@ func missingImageText(name string, from buildFlags) string {
 	if refused == nil {
 		return fmt.Sprintf("image %s does not exist; build it with: %s", name, build.Command)
 	}
-	cause := strings.TrimPrefix(refused.Error(), fmt.Sprintf("build Kubernetes %q: ", build.Version))
+	cause := refused.Error()
+	if ofVersion, ok := errors.AsType[*catalog.VersionError](refused); ok {
+		cause = ofVersion.Cause
+	}
 	return fmt.Sprintf("image %s does not exist and cannot be built: %s", name, cause)
 }
 

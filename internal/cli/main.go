@@ -70,7 +70,7 @@ func (t *tool) run(ctx context.Context, arguments []string) int {
 
 func (t *tool) reportError(command *cobra.Command, err error) int {
 	lines, cause := splitHints(err)
-	fmt.Fprintln(t.err, "slipway: "+indentFollowingLines(operations.ErrorText(cause)))
+	fmt.Fprintln(t.err, ErrorMark+indentFollowingLines(operations.ErrorText(cause)))
 	for _, line := range lines {
 		fmt.Fprintln(t.err, terminal.EscapeLine(line))
 	}
@@ -83,3 +83,6 @@ func (t *tool) reportError(command *cobra.Command, err error) int {
 	}
 	return exitFailed
 }
+
+// ErrorMark separates the final error of a command from its progress, which is also on standard error.
+const ErrorMark = "slipway: "

@@ -46,6 +46,9 @@ func RollbackCommand(cluster metav1.Object) string {
 	return shell.Command("slipway move %s%s --rollback", cluster.GetName(), NamespaceFlag(cluster.GetNamespace()))
 }
 
+// PausedRollouts is the result of PausedBy for a MachineDeployment that still scales.
+const PausedRollouts = "spec.paused"
+
 // PausedBy returns the field or annotation that pauses an object, and the command to resume it; empty if it is not
 // paused.
 func PausedBy(object *unstructured.Unstructured, cluster *clusterv1.Cluster) (cause, resume string) {
@@ -62,7 +65,7 @@ func PausedBy(object *unstructured.Unstructured, cluster *clusterv1.Cluster) (ca
 	case annotated:
 		return "annotation " + clusterv1.PausedAnnotation, shell.Command("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
 	case paused && kind == "machinedeployment":
-		return "spec.paused", shell.Command("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
+		return PausedRollouts, shell.Command("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
 	}
 	return "", ""
 }

@@ -222,6 +222,15 @@ func (f *function) key(name ast.Expr) string {
 	return ""
 }
 
+// called returns the declarations of a function, one for each platform. It returns none for a name that several methods have.
+func (f *function) called(name ast.Expr) []*function {
+	all := f.tree.functions[f.key(name)]
+	if len(all) > 1 && all[0].declaration.Recv != nil {
+		return nil
+	}
+	return all
+}
+
 func (f *function) origins(values ...ast.Expr) (all origins) {
 	named := func(name string) {
 		if messageName.MatchString(name) {
@@ -268,7 +277,7 @@ func (f *function) resultOrigins(call *ast.CallExpr) (all origins) {
 	case strings.HasSuffix(name, ".String") && len(call.Args) == 0:
 		return f.origins(call.Fun.(*ast.SelectorExpr).X)
 	}
-	for _, called := range f.tree.functions[f.key(call.Fun)] {
+	for _, called := range f.called(call.Fun) {
 		all |= called.returns&aMessage | f.passed(call.Args, called.returns)
 	}
 	return all | f.origins(call.Fun)&aMessage
@@ -325,7 +334,7 @@ func (f *function) parsedByCall(call *ast.CallExpr) (parsed origins) {
 	case method != nil && patternMethods.MatchString(method.Sel.Name) && !f.isLayout(method.X):
 		return f.origins(call.Args[0])
 	}
-	for _, called := range f.tree.functions[f.key(cmp.Or(callback(call), call.Fun))] {
+	for _, called := range f.called(cmp.Or(callback(call), call.Fun)) {
 		parsed |= f.passed(call.Args, called.parses)
 	}
 	return parsed

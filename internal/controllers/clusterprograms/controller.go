@@ -30,7 +30,7 @@ const roleTemplate, rolePool = "InfraMachineTemplate", "InfraMachinePool"
 
 // Controller returns the controller. withHosts is false in an installation without their kinds.
 func Controller(builds Builds, withHosts bool) engine.Controller[Snapshot, Status] {
-	ofGroup := func(group client.Object) string { return fmt.Sprint(demandOf(group), group.GetLabels()) }
+	ofGroup := func(group client.Object) string { return fmt.Sprint(groupDemands(group, nil), group.GetLabels()) }
 	inputs := []engine.Input{
 		engine.For(&clusterv1.Cluster{}).WhenChanged(func(cluster client.Object) string {
 			paused, _ := lifecycle.Paused(cluster.(*clusterv1.Cluster), cluster)

@@ -30,31 +30,39 @@ type observer struct {
 	withHosts bool
 }
 
-// demand describes the next machines of a group. It is zero while the group has all that it wants.
+// demand describes the next machines of a group.
 type demand struct {
 	version, role string
 	template      clusterv1.ContractVersionedObjectReference
+	// from is the group's present version if version is a patch that is held back.
+	from string
 }
 
-func demandOf(group client.Object) demand {
+// demandOf also reports whether the group lacks machines.
+func demandOf(group client.Object) (d demand, lacking bool) {
 	lacks := func(wanted, all, current, ready *int32) bool {
 		return min(ptr.Deref(current, 0), ptr.Deref(ready, 0)) < max(ptr.Deref(wanted, 1), ptr.Deref(all, 0))
 	}
 	switch g := group.(type) {
 	case *controlplanev1.KubeadmControlPlane:
-		if lacks(g.Spec.Replicas, g.Status.Replicas, g.Status.UpToDateReplicas, g.Status.ReadyReplicas) {
-			return demand{g.Spec.Version, roleTemplate, g.Spec.MachineTemplate.Spec.InfrastructureRef}
-		}
+		return demand{version: g.Spec.Version, role: roleTemplate, template: g.Spec.MachineTemplate.Spec.InfrastructureRef},
+			lacks(g.Spec.Replicas, g.Status.Replicas, g.Status.UpToDateReplicas, g.Status.ReadyReplicas)
 	case *clusterv1.MachineDeployment:
-		if lacks(g.Spec.Replicas, g.Status.Replicas, g.Status.UpToDateReplicas, g.Status.ReadyReplicas) {
-			return demand{g.Spec.Template.Spec.Version, roleTemplate, g.Spec.Template.Spec.InfrastructureRef}
-		}
+		return demand{version: g.Spec.Template.Spec.Version, role: roleTemplate, template: g.Spec.Template.Spec.InfrastructureRef},
+			lacks(g.Spec.Replicas, g.Status.Replicas, g.Status.UpToDateReplicas, g.Status.ReadyReplicas)
 	case *clusterv1.MachinePool:
-		if lacks(g.Spec.Replicas, g.Status.Replicas, g.Status.UpToDateReplicas, g.Status.ReadyReplicas) {
-			return demand{g.Spec.Template.Spec.Version, rolePool, g.Spec.Template.Spec.InfrastructureRef}
-		}
+		return demand{version: g.Spec.Template.Spec.Version, role: rolePool, template: g.Spec.Template.Spec.InfrastructureRef},
+			lacks(g.Spec.Replicas, g.Status.Replicas, g.Status.UpToDateReplicas, g.Status.ReadyReplicas)
 	}
-	return demand{}
+	return demand{}, false
+}
+
+// image returns the image that the machines get, if their template has this one. A policy changes its tag with the version.
+func (d demand) image(ofTemplate string) string {
+	if retagged, err := nodeimages.Retag(ofTemplate, d.from, d.version); d.from != "" && err == nil {
+		return retagged
+	}
+	return ofTemplate
 }
 
 func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
@@ -85,14 +93,11 @@ func (o observer) needs(ctx context.Context, reader engine.Reader, cluster *clus
 				needs = append(needs, nodeimages.Need{Version: version, Architecture: host.Status.System.Architecture})
 			}
 		}
-		switch {
-		case d.role == "" && len(hosts.Items) == 0:
-			needs = append(needs, nodeimages.Need{Version: version})
-		case strings.HasPrefix(d.template.Kind, "DockerMachine"), strings.HasPrefix(d.template.Kind, "DevMachine"):
+		if strings.HasPrefix(d.template.Kind, "DockerMachine") || strings.HasPrefix(d.template.Kind, "DevMachine") {
 			// The group reports a template that cannot be read.
 			if template, err := reader.Contract(ctx, d.role, contract.RefFrom(d.template), cluster.Namespace); err == nil &&
 				nodeimages.Path(template.Unstructured) != nil {
-				needs = append(needs, nodeimages.Need{Version: version, Image: nodeimages.Custom(template.Unstructured)})
+				needs = append(needs, nodeimages.Need{Version: version, Image: d.image(nodeimages.Custom(template.Unstructured))})
 			}
 		}
 	}
@@ -103,21 +108,36 @@ func (o observer) needs(ctx context.Context, reader engine.Reader, cluster *clus
 // demandsOf includes the patch versions that a policy holds back until their programs exist.
 func demandsOf(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) (all []demand, _ error) {
 	policies, err := gates.Policies(ctx, reader, cluster.Namespace)
+	var patches []string
 	for _, policy := range policies {
 		for _, patch := range policy.Status.Patches {
-			if patch.Cluster == cluster.Name && (patch.Reason == hostsv1.BundleNotAvailableReason || strings.Contains(patch.Message, "slipway image build")) {
-				all = append(all, demand{version: patch.Version})
+			if patch.Cluster == cluster.Name && (patch.Reason == hostsv1.BundleNotAvailableReason || patch.Reason == nodeimages.UnavailableReason) {
+				patches = append(patches, patch.Version)
 			}
 		}
 	}
 	for _, list := range []client.ObjectList{&controlplanev1.KubeadmControlPlaneList{}, &clusterv1.MachineDeploymentList{}, &clusterv1.MachinePoolList{}} {
 		err = cmp.Or(err, reader.List(ctx, list, client.InNamespace(cluster.Namespace), indexes.ForCluster(cluster.Name), client.UnsafeDisableDeepCopy),
 			meta.EachListItem(list, func(group runtime.Object) error {
-				if d := demandOf(group.(client.Object)); d.version != "" && clusterName(group.(client.Object)) == cluster.Name {
-					all = append(all, d)
+				if clusterName(group.(client.Object)) == cluster.Name {
+					all = append(all, groupDemands(group.(client.Object), patches)...)
 				}
 				return nil
 			}))
 	}
 	return all, err
+}
+
+func groupDemands(group client.Object, patches []string) (all []demand) {
+	d, lacking := demandOf(group)
+	if d.version == "" {
+		return nil
+	}
+	if lacking {
+		all = append(all, d)
+	}
+	for _, patch := range patches {
+		all = append(all, demand{version: patch, role: d.role, template: d.template, from: d.version})
+	}
+	return all
 }

@@ -117,10 +117,15 @@ func strategyFor(s *state, machine *machineState) inplace.Strategy {
 	if strategy != inplace.Replace || !renewsInPlace(s, machine) {
 		return strategy
 	}
-	for _, reason := range outdatedReasons(s, machine) {
-		if reason != expiryReason(s, machine) && (reason != configChanged || !onlyNamesDiffer(s, machine.Config)) {
-			return strategy
-		}
+	ofCertificates := 0
+	if expiryReason(s, machine) != "" {
+		ofCertificates++
+	}
+	if configChanged(s, machine) && onlyNamesDiffer(s, machine.Config) {
+		ofCertificates++
+	}
+	if len(outdatedReasons(s, machine)) > ofCertificates {
+		return strategy
 	}
 	return inplace.IfPossible
 }

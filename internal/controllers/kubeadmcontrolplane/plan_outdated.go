@@ -24,8 +24,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
 
-const configChanged = "spec.kubeadmConfigSpec has changed"
-
 // firstReasons shortens a list of reasons, so that the text that follows still fits into an event.
 func firstReasons(reasons []string) string { return plan.JoinFirst(reasons, 2, "; ") }
 
@@ -43,13 +41,18 @@ func outdatedReasons(s *state, machine *machineState) []string {
 	if infrastructure := machine.Infrastructure; infrastructure != nil && infrastructure.ClonedFromName != "" && !isFromTemplate(s.ControlPlane, infrastructure) {
 		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
 	}
-	if config := machine.Config; config != nil {
-		wanted := configSpec(s.ControlPlane, joinsAsControlPlane(config))
-		if !isSameNodeConfig(withCurrentDefaults(machine.Machine, config.Spec, wanted), wanted) {
-			reasons = append(reasons, configChanged)
-		}
+	if configChanged(s, machine) {
+		reasons = append(reasons, "spec.kubeadmConfigSpec has changed")
 	}
 	return reasons
+}
+
+func configChanged(s *state, machine *machineState) bool {
+	if machine.Config == nil {
+		return false
+	}
+	wanted := configSpec(s.ControlPlane, joinsAsControlPlane(machine.Config))
+	return !isSameNodeConfig(withCurrentDefaults(machine.Machine, machine.Config.Spec, wanted), wanted)
 }
 
 // renewalReasons returns the reasons for a new Machine with the same spec.

@@ -55,6 +55,8 @@ type Snapshot struct {
 	ControlPlaneVersions []string
 	// The templates are nil without an error if the MachineSet does not refer to any.
 	BootstrapTemplate, InfrastructureTemplate plan.Known[*contract.Object]
+	// TemplateDeleted is true if one of them does not exist. Other errors of their reads may pass.
+	TemplateDeleted bool
 	// Update is nil unless the MachineDeployment has delegated a rollout.
 	Update      *Update
 	LastFailure *plan.Failure
@@ -115,8 +117,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, err
 	}
 	spec := machineSet.Spec.Template.Spec
-	snapshot.BootstrapTemplate = observeTemplate(ctx, reader, "BootstrapConfigTemplate", spec.Bootstrap.ConfigRef, key.Namespace)
-	snapshot.InfrastructureTemplate = observeTemplate(ctx, reader, "InfraMachineTemplate", spec.InfrastructureRef, key.Namespace)
+	bootstrap, noBootstrap := findTemplate(ctx, reader, "BootstrapConfigTemplate", spec.Bootstrap.ConfigRef, key.Namespace)
+	infrastructure, noInfrastructure := findTemplate(ctx, reader, "InfraMachineTemplate", spec.InfrastructureRef, key.Namespace)
+	snapshot.BootstrapTemplate, snapshot.InfrastructureTemplate, snapshot.TemplateDeleted = bootstrap, infrastructure, noBootstrap || noInfrastructure
 	if snapshot.Gate.Closed && snapshot.Deployment != nil {
 		next := &snapshot.Deployment.Spec.Template.Spec
 		snapshot.SuccessorTemplateErr = cmp.Or(observeTemplate(ctx, reader, "InfraMachineTemplate", next.InfrastructureRef, key.Namespace).Err,
@@ -236,12 +239,18 @@ func observeControlPlane(ctx context.Context, reader engine.Reader, cluster *clu
 }
 
 func observeTemplate(ctx context.Context, reader engine.Reader, role string, field clusterv1.ContractVersionedObjectReference, namespace string) plan.Known[*contract.Object] {
+	template, _ := findTemplate(ctx, reader, role, field, namespace)
+	return template
+}
+
+func findTemplate(ctx context.Context, reader engine.Reader, role string, field clusterv1.ContractVersionedObjectReference, namespace string,
+) (template plan.Known[*contract.Object], missing bool) {
 	if !field.IsDefined() {
-		return plan.Known[*contract.Object]{At: reader.Now()}
+		return plan.Known[*contract.Object]{At: reader.Now()}, false
 	}
 	object, err := reader.Contract(ctx, role, contract.RefFrom(field), namespace)
 	if apierrors.IsNotFound(err) {
-		err = fmt.Errorf("%s %s/%s does not exist", field.Kind, namespace, field.Name)
+		return plan.Unknown[*contract.Object](fmt.Errorf("%s %s/%s does not exist", field.Kind, namespace, field.Name), reader.Now()), true
 	}
-	return plan.Observed(object, err, reader.Now())
+	return plan.Observed(object, err, reader.Now()), false
 }

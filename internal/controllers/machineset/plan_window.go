@@ -3,7 +3,6 @@
 package machineset
 
 import (
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -56,7 +55,7 @@ func unjoinedDeletes(s state) (deletes []plan.Action) {
 
 // withDeletedTemplate shows the MachineDeployment that its own template is needed for a repair.
 func withDeletedTemplate(s state, scalingUp metav1.Condition) metav1.Condition {
-	if s.Gate.Closed && strings.Contains(missingTemplate(s.Snapshot), "does not exist") {
+	if s.Gate.Closed && s.TemplateDeleted {
 		scalingUp.Reason = machines.TemplateDeletedReason
 	}
 	return scalingUp

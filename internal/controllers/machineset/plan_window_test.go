@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/test/plantest"
@@ -52,6 +53,16 @@ func TestNoSurgeBetweenWindows(t *testing.T) {
 		s.Deployment.Spec.Replicas, s.Deployment.Status.Replicas = new(int32(3)), &existing
 		if got := scaleUp(newState(s)).Outcome; got.Kind != want {
 			t.Errorf("with %d of 3 Machines: %s, want %s", existing, got, want)
+		}
+	}
+}
+
+func TestOnlyADeletedTemplateIsReportedAsSuch(t *testing.T) {
+	for _, deleted := range []bool{true, false} {
+		s := plantest.Load[Snapshot](t, "template_missing")
+		s.Gate.Closed, s.TemplateDeleted = true, deleted
+		if got := withDeletedTemplate(newState(s), metav1.Condition{}).Reason; (got == machines.TemplateDeletedReason) != deleted {
+			t.Errorf("deleted is %t, but the reason is %q", deleted, got)
 		}
 	}
 }

@@ -182,7 +182,7 @@ func (o observer) checkImage(ctx context.Context, name, version string) error {
 		o.images[key] = o.supplies.Image(ctx, name, version)
 	}
 	if err := o.images[key]; err != nil {
-		return obstacle(imageReason, "%v", err)
+		return obstacle(nodeimages.UnavailableReason, "%v", err)
 	}
 	return nil
 }

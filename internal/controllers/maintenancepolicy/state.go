@@ -82,7 +82,6 @@ const (
 	busyReason        = "ClusterBusy"
 	waveReason        = "WaitingForWave"
 	gitOpsReason      = "ManagedByGitOps"
-	imageReason       = "ImageNotAvailable"
 	unsupportedReason = "NeedsManualUpgrade"
 )
 

@@ -13,9 +13,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 )
 
-// VirtualIPMustBeFree ends the refusal of an endpoint that a Host has.
-const VirtualIPMustBeFree = "a virtual IP must be free"
-
 // APIServerPort returns the port on which the API servers of a Cluster listen.
 func APIServerPort(cluster *clusterv1.Cluster) int32 {
 	return cmp.Or(fixed.Network(cluster).APIServerPort, 6443)
@@ -78,11 +75,23 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 	return cmp.Or(noCarrier(cluster, address, all), takenAddress(address, all))
 }
 
+// VirtualIPOfHost reports whether the endpoint of a cluster is a virtual IP that one of the Hosts has as its own address.
+func VirtualIPOfHost(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, all []hostsv1.Host) bool {
+	address, err := netip.ParseAddr(Endpoint(cluster, infrastructure).Host)
+	otherTypes := []hostsv1.EndpointType{hostsv1.EndpointLoadBalancer, hostsv1.EndpointHost, hostsv1.EndpointName}
+	return err == nil && !slices.Contains(otherTypes, infrastructure.EndpointType) &&
+		slices.ContainsFunc(AtSite(all, infrastructure.Site), func(host hostsv1.Host) bool { return hasAddress(&host, address) })
+}
+
+func hasAddress(host *hostsv1.Host, address netip.Addr) bool {
+	return host.Spec.Address == address.String() || addressNear(host.Status.System, address).Addr() == address
+}
+
 func takenAddress(address netip.Addr, all []hostsv1.Host) string {
 	for i := range all {
 		network := addressNear(all[i].Status.System, address)
-		if all[i].Spec.Address == address.String() || network.Addr() == address {
-			return fmt.Sprintf("%s is the address of Host %s; %s", address, all[i].Name, VirtualIPMustBeFree)
+		if hasAddress(&all[i], address) {
+			return fmt.Sprintf("%s is the address of Host %s; a virtual IP must be free", address, all[i].Name)
 		}
 		firstOrLast := address == network.Masked().Addr() || !network.Contains(address.Next())
 		if network.Contains(address) && network.Bits() < 31 && firstOrLast {

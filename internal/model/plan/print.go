@@ -50,9 +50,8 @@ func format[Status any](p Plan[Status], now time.Time, withVariables bool) strin
 	}
 	status, err := yaml.Marshal(p.Status)
 	if err != nil {
-		status = []byte(fmt.Sprintf("cannot be printed: %v\n", err))
-	}
-	if text := string(status); text != "{}\n" && text != "null\n" {
+		fmt.Fprintf(&out, "status:\n%s", indent(fmt.Sprintf("cannot be printed: %v\n", err)))
+	} else if text := string(status); text != "{}\n" && text != "null\n" {
 		fmt.Fprintf(&out, "status:\n%s", indent(text))
 	}
 	if !p.Recheck.IsZero() {

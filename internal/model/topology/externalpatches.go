@@ -233,7 +233,7 @@ func (r *round) validate() error {
 func (r *round) withoutSecrets(err error) error {
 	var texts []string
 	for _, text := range slices.Sorted(maps.Keys(r.secrets.texts)) {
-		texts = append(append(texts, text), hooks.Remains(text, err.Error())...)
+		texts = append(append(texts, text), hooks.RedactedForms(text, err.Error())...)
 	}
 	return plan.WithoutTexts(err, texts)
 }

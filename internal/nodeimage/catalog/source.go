@@ -180,9 +180,16 @@ func findObtainable(sourceDir string, o buildenv.Options) (Release, error) {
 	}
 	r, err := findRelease(sourceDir, o.Version)
 	if err == nil && from == buildenv.FromSource && !r.HasSources() {
-		return Release{}, fmt.Errorf("build Kubernetes %q: this slipway cannot compile %s; download it with --from release", o.Version, MinorOf(r.Version))
+		return Release{}, &VersionError{o.Version, fmt.Sprintf("this slipway cannot compile %s; download it with --from release", MinorOf(r.Version))}
 	}
 	return r, err
+}
+
+// VersionError reports a version of Kubernetes that cannot be built.
+type VersionError struct{ Version, Cause string }
+
+func (e *VersionError) Error() string {
+	return fmt.Sprintf("build Kubernetes %q: %s", e.Version, e.Cause)
 }
 
 var patchRelease = regexp.MustCompile(`^v1\.[0-9]{1,4}\.[0-9]{1,4}$`)
@@ -200,8 +207,8 @@ func findRelease(sourceDir, version string) (Release, error) {
 		}
 	}
 	if !patchRelease.MatchString(wanted) || CompareVersions(wanted, oldestVersion) < 0 {
-		return Release{}, fmt.Errorf("build Kubernetes %q: the available versions are %s, and other releases from %s on",
-			version, strings.Join(versionsOf(releases), ", "), oldestVersion)
+		return Release{}, &VersionError{version, fmt.Sprintf("the available versions are %s, and other releases from %s on",
+			strings.Join(versionsOf(releases), ", "), oldestVersion)}
 	}
 	for len(releases) > 1 && CompareVersions(MinorOf(releases[0].Pinned), wanted) > 0 {
 		releases = releases[1:]

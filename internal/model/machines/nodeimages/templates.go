@@ -73,6 +73,9 @@ var (
 	dashedVersion = regexp.MustCompile(`v?[0-9]+-[0-9]+-[0-9]+(-(alpha|beta|rc)-[0-9]+)?`)
 )
 
+// UnavailableReason is that of a patch version which a MaintenancePolicy holds back for lack of its image.
+const UnavailableReason = "ImageNotAvailable"
+
 // Retag replaces the Kubernetes version in an image tag.
 func Retag(image, from, to string) (string, error) {
 	if strings.Contains(image, "@") {

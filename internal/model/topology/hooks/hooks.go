@@ -159,8 +159,8 @@ func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
 }
 
-// Remains returns the forms that Text gives a value which an extension quotes in a message: on one line, and without its end.
-func Remains(value, message string) []string {
+// RedactedForms returns the forms that Text gives a value which an extension quotes in a message: on one line, and without its end.
+func RedactedForms(value, message string) []string {
 	quoted := strconv.Quote(value)
 	asJSON, _ := json.Marshal(value) // a string has no error
 	forms := []string{oneLine(value), oneLine(quoted[1 : len(quoted)-1]), oneLine(string(asJSON[1 : len(asJSON)-1]))}

@@ -124,7 +124,7 @@ func (r Request) Plan(tree clustertree.Tree, class *clusterv1.ClusterClass) (p P
 			p.writes = append(p.writes, change.patch())
 		}
 		// The field spec.paused of a MachineDeployment stops only replacements.
-		if cause, resume := operations.PausedBy(change.Unstructured(), cluster); cause != "" && cause != "spec.paused" {
+		if cause, resume := operations.PausedBy(change.Unstructured(), cluster); cause != "" && cause != operations.PausedRollouts {
 			p.Warnings = append(p.Warnings, fmt.Sprintf("%s is paused by %s, and scales after: %s", change, cause, resume))
 		}
 	}

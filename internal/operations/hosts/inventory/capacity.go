@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -112,7 +111,7 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 	})
 	endpoint, problem := hosts.ChooseEndpoint(l.Cluster, l.Infrastructure, all, others.Items)
 	if problem != "" {
-		if strings.HasSuffix(problem, hosts.VirtualIPMustBeFree) {
+		if hosts.VirtualIPOfHost(l.Cluster, l.Infrastructure, all) {
 			problem += ". One control plane also works without an endpoint, at the address of its Host"
 		}
 		return fmt.Errorf("Cluster %s cannot have its endpoint: %s", l.Cluster.Name, problem)
