@@ -62,7 +62,7 @@ func clusterHints(ctx context.Context, l *lister, clusters []client.Object) (hin
 	if command := l.startControllers(ctx, l.m, l.target); command != "" {
 		return []string{"No controllers run, so this list may be outdated. Next: " + command}
 	}
-	found, err := findings.Read(ctx, l.m.client, l.query.Namespace, clusters)
+	found, err := findings.Read(ctx, l.m.client, l.query.Namespace, clusters, time.Now())
 	if err != nil {
 		return []string{"The clusters may have problems that this list does not show: " + operations.ErrorText(err)}
 	}

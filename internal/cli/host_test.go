@@ -167,7 +167,7 @@ func TestWhyHost(t *testing.T) {
 		host.Namespace, host.Name, host.Spec.SSHServer = "default", "a", hostsv1.SSHServer{User: "root", Address: "192.0.2.1", Port: 22}
 		failed := []metav1.Condition{{Type: clusterv1.ReadyCondition, Status: metav1.ConditionFalse, Reason: "ChecksFailed"}}
 		e := remedy.Advisor{}.Explain(clustertree.Object{Object: &host, Kind: hostsv1.HostKind, Conditions: failed})
-		if !e.NeedsAction || !strings.Contains(stepText(e.Next), want) {
+		if !e.NeedsAction || !strings.Contains(stepText(e.Next)+"\n", want) {
 			t.Errorf("want %q, got needsAction %t and:\n%s", want, e.NeedsAction, stepText(e.Next))
 		}
 	}

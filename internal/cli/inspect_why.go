@@ -16,7 +16,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
-	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/providerinfo"
@@ -93,7 +92,7 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 	if err != nil {
 		return remedy.Explanation{}, err
 	}
-	tree.StartControllers = t.startControllers(ctx, m, flags)
+	tree.Now, tree.StartControllers = t.now(), t.startControllers(ctx, m, flags)
 	tree.Provider = providerinfo.Read(ctx, m.client, tree, func(provider string) string {
 		if state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig)); local {
 			return datadir.Dir(state.Home).LogPath(provider)
@@ -105,25 +104,10 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 		return remedy.Explanation{}, err
 	}
 	start := diagnosis.Subject(&tree, object, related)
-	return t.explainWithPlans(ctx, m, start, remedy.Advisor{
+	return remedy.Advisor{
 		Tree: tree, ManagementID: m.id, ReadTemplate: clustertree.NewTemplateReader(ctx, m.client, namespace),
 		ReadCluster: func(key client.ObjectKey) (clustertree.Tree, error) { return m.treeReader(key)(ctx) },
-	}), nil
-}
-
-// explainWithPlans asks the controller of a root cause whether it is blocked, if no event shows that.
-func (t *tool) explainWithPlans(ctx context.Context, m *managementCluster, start clustertree.Object, advisor remedy.Advisor) remedy.Explanation {
-	e := advisor.ExplainWithWarnings(start)
-	kind := e.SilentBlock(t.now())
-	if kind == "" || advisor.Tree.Cluster == nil {
-		return e
-	}
-	for _, next := range t.plansIfAllowed(ctx, m, client.ObjectKeyFromObject(advisor.Tree.Cluster), strings.ToLower(kind)) {
-		if next.Outcome == string(plan.Blocked) {
-			advisor = advisor.WithBlock(next.Object, next.Reason, next.Message)
-		}
-	}
-	return advisor.ExplainWithWarnings(start)
+	}.ExplainWithWarnings(start), nil
 }
 
 // readClusterTreeOf reads the tree that contains an object; an empty tree if the object belongs to no Cluster.

@@ -27,7 +27,7 @@ func TestWhyStatesALostConnectionOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		tree, now := readRecordedTree(t, path)
-		if got := phrase.OneLine(explainObjects(t, tree, now, "Cluster/demo")); strings.Count(got, cause) != 1 || !strings.Contains(got, "another problem") {
+		if got := phrase.OneLine(explainObjects(t, tree, now, "Cluster/demo")); strings.Count(got, "has expired") != 1 || !strings.Contains(got, "another problem") {
 			t.Errorf("want each cause once in: %s", got)
 		}
 	}

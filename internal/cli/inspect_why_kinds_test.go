@@ -97,6 +97,8 @@ func having(list ...string) string {
 	return ", status: {conditions: [" + strings.Join(list, ", ") + "]}"
 }
 
+const blockedCheck = "machinehealthcheck.slipway.dev/Blocked=True "
+
 type whyCase struct {
 	objects         []string
 	verdict, output string
@@ -274,21 +276,7 @@ func TestWhyOfOtherKinds(t *testing.T) {
 		{only(claim), goesOn, "no IPAM provider"},
 		{only(claim + having("Ready=False PoolExhausted")), needsAction, "kubectl describe pool.ipam.example.com p -n ns"},
 
-		{only("MachineHealthCheck" + having("RemediationAllowed=False TooManyUnhealthy")), needsAction, "spec.remediation.triggerIf"},
-		{only("MachineHealthCheck" + having("RemediationAllowed=False InvalidSpec")), needsAction, "kubectl edit machinehealthcheck x"},
+		{only("MachineHealthCheck" + having("RemediationAllowed=False TooManyUnhealthy", blockedCheck+"RemediationRestricted")), needsAction, "spec.remediation.triggerIf"},
+		{only("MachineHealthCheck" + having("RemediationAllowed=False InvalidSpec", blockedCheck+"InvalidSpec")), needsAction, "kubectl edit machinehealthcheck x"},
 	})
-}
-
-// The event of a blocked object expires after an hour, and its condition has the reason of a normal step.
-func TestWhyAsksTheControllerWithoutAnEvent(t *testing.T) {
-	tree, now := readRecordedTree(t, "testdata/chains/template-missing.yaml")
-	event, start := tree.BlockedEvents[0], *tree.Find("MachineDeployment", "demo-workers")
-	tree.BlockedEvents = nil
-	advisor := remedy.Advisor{Tree: tree}
-	if kind := advisor.Explain(start).SilentBlock(now.Add(time.Hour)); kind != "MachineSet" {
-		t.Errorf("it would ask the controller of %q", kind)
-	}
-	if e := advisor.WithBlock("MachineSet "+start.GetNamespace()+"/demo-workers-x", event.Reason, event.Note).Explain(start); !e.NeedsAction {
-		t.Errorf("got %+v", e)
-	}
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	eventsv1 "k8s.io/api/events/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -19,6 +19,9 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
@@ -141,18 +144,17 @@ func TestSuggestionsIgnoreMessageText(t *testing.T) {
 	config.SetGroupVersionKind(clustertree.KubeadmConfigKind)
 	config.SetName("demo-x")
 	config.SetUID("1")
-	blocked := eventsv1.Event{Reason: "InvalidConfiguration", Note: message}
-	blocked.Regarding.UID = "1"
+	blocked := outcomes.New("kubeadmconfig", outcomes.Blocked, facts.Subject{}, "InvalidConfiguration", message)
 	for _, reason := range []string{"NotAvailable", "ImageNotAvailable", "ContainerPaused"} {
 		start := clustertree.OfUnstructured(config)
 		start.Conditions[0].Reason = reason
 		last := diagnosis.Problem{Object: start, Condition: start.Conditions[0]}
-		for _, f := range []clustertree.Tree{{}, {BlockedEvents: []eventsv1.Event{blocked}}} {
-			steps := stepText(remedy.Advisor{Tree: f, ManagementID: "m1"}.Suggest(last))
+		for _, last.Outcome = range []outcomes.Outcome{{}, blocked} {
+			steps := stepText(remedy.Advisor{ManagementID: "m1"}.Suggest(last))
 			if strings.Contains(steps, "rm -rf") || steps == "" {
 				t.Errorf("%s: got suggestions\n%s", reason, steps)
 			}
-			if reason == "NotAvailable" && f.BlockedEvents != nil && !strings.Contains(steps, "kubectl edit kubeadmconfig demo-x") {
+			if reason == "NotAvailable" && last.Outcome == blocked && !strings.Contains(steps, "kubectl edit kubeadmconfig demo-x") {
 				t.Errorf("the command to correct it is missing:\n%s", steps)
 			}
 		}
@@ -210,15 +212,10 @@ func TestWhyTemplateChanged(t *testing.T) {
 // An unreachable endpoint is a wrong field, and not only a server that does not answer.
 func TestWhyEndpointDiffers(t *testing.T) {
 	tree, _ := readRecordedTree(t, "testdata/objects/ready.yaml")
-	const message = "nothing answers at spec.controlPlaneEndpoint, 10.9.9.9:6443"
-	blocked := eventsv1.Event{Reason: "EndpointDiffers", Note: message}
-	blocked.Regarding.UID = tree.Cluster.UID
-	tree.BlockedEvents = []eventsv1.Event{blocked}
-	last := diagnosis.Problem{
-		Object:    *tree.Find(clustertree.ClusterKind.Kind, tree.Cluster.Name),
-		Condition: metav1.Condition{Type: clusterv1.RemoteConnectionProbeCondition, Status: metav1.ConditionFalse, Reason: clusterv1.ProbeFailedReason, Message: "Remote connection not established: " + message},
-	}
-	if steps := stepText(remedy.Advisor{Tree: tree, ManagementID: "m1"}.Suggest(last)); !strings.Contains(steps, "kubectl edit cluster.cluster.x-k8s.io demo") {
+	meta.SetStatusCondition(&tree.Cluster.Status.Conditions, conditions.False(clusterv1.RemoteConnectionProbeCondition, clusterv1.ProbeFailedReason, ""))
+	meta.SetStatusCondition(&tree.Cluster.Status.Conditions, outcomes.New("cluster", outcomes.Blocked, facts.Subject{}, "EndpointDiffers", "").Condition)
+	e := remedy.Advisor{Tree: tree}.Explain(clustertree.OfCluster(tree.Cluster))
+	if steps := stepText(e.Next); !e.NeedsAction || !strings.Contains(steps, "kubectl edit cluster.cluster.x-k8s.io demo") {
 		t.Errorf("got suggestions\n%s", steps)
 	}
 }
@@ -263,6 +260,7 @@ func readRecordedTree(t *testing.T, path string) (clustertree.Tree, time.Time) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	tree.Now = now
 	return tree, now
 }
 

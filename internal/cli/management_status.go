@@ -135,7 +135,7 @@ func fillStatus(ctx context.Context, report *statusReport) error {
 	if err := m.client.List(ctx, clusters); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
-	found, err := findings.Read(ctx, m.client, metav1.NamespaceAll, listing.Items(clusters))
+	found, err := findings.Read(ctx, m.client, metav1.NamespaceAll, listing.Items(clusters), time.Now())
 	if err != nil {
 		report.Problem = operations.ErrorText(err)
 	}

@@ -94,7 +94,7 @@ func TestWaitContinuesDuringReplacement(t *testing.T) {
 	checkGolden(t, "replacements.txt", out.String())
 
 	// A replacement after the end of the wait does not help it.
-	late := withoutLateReplacements(diagnosis.Problems(tree), now)
+	late := clusterWait{problems: diagnosis.Problems}.lastingProblems(tree, now)
 	c.persistentProblem(late, now)
 	if stuck, _ := c.persistentProblem(late, now.Add(problemGracePeriod)); stuck == nil || !strings.Contains(diagnosis.ProblemDetails(*stuck), "delete Machine") {
 		t.Errorf("the wait continues although no Machine is replaced before its end: %v", stuck)

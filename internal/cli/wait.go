@@ -82,6 +82,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 			return a.waitError(ctx, waiting, &current, err)
 		}
 		current = read
+		current.Now = t.now()
 		if current.Cluster == nil || current.Cluster.DeletionTimestamp != nil {
 			p.failed()
 			return cmp.Or(move.Whereabouts(ctx, m.client, a.key), fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s",
@@ -94,7 +95,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 			return nil
 		}
 		deadline, _ := waiting.Deadline()
-		problems := diagnosis.WithoutOutdated(current, withoutLateReplacements(a.problems(current), deadline), nil)
+		problems := diagnosis.WithoutOutdated(current, a.lastingProblems(current, deadline), nil)
 		watcher.reportReplacements(p, problems)
 		stuck, next := watcher.persistentProblem(problems, t.now())
 		if stuck != nil {
@@ -109,7 +110,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		if err := t.reportHold(a, current, problems, deadline, p); err != nil {
 			return err
 		}
-		graceLeft = next
+		graceLeft = cmp.Or(next, time.Minute) // a failure or a wait that lasts causes no event
 	}
 }
 
@@ -121,7 +122,8 @@ func (t *tool) confirmedProblems(ctx context.Context, m *managementCluster, a cl
 		return nil
 	}
 	deadline, _ := ctx.Deadline()
-	return rollout.Confirmed(ctx, m.client, tree, withoutLateReplacements(a.problems(tree), deadline), plans)
+	tree.Now = t.now()
+	return rollout.Confirmed(ctx, m.client, tree, a.lastingProblems(tree, deadline), plans)
 }
 
 // plansIfAllowed returns no plans for a user without the rights. The statuses alone decide then.
@@ -133,9 +135,10 @@ func (t *tool) plansIfAllowed(ctx context.Context, m *managementCluster, key cli
 	return plans
 }
 
-// withoutLateReplacements marks problems for action whose Machine is replaced only after the wait. Otherwise the wait would end
+// lastingProblems also marks problems for action whose Machine is replaced only after the wait. Otherwise the wait would end
 // without the cause.
-func withoutLateReplacements(list []diagnosis.Problem, deadline time.Time) []diagnosis.Problem {
+func (a clusterWait) lastingProblems(tree clustertree.Tree, deadline time.Time) []diagnosis.Problem {
+	list := diagnosis.WithOverdue(tree, a.problems(tree))
 	for i, problem := range list {
 		if problem.Replacement != nil && problem.Replacement.Due.After(deadline) {
 			list[i].NeedsAction, list[i].Replacement = true, nil

@@ -44,25 +44,21 @@ func TestFailuresAreInSnapshot(t *testing.T) {
 		return plan.New(plan.Act("Operating", "", plan.Operate{System: "docker", Operation: operation{}, Reason: "r"}), status)
 	}, testMachine())
 
-	// Each failure is shown immediately and retried after its pause. Reconciles for events in between
+	// Each failure is shown immediately and retried after its pause. Reconciles for events and for the status
 	// do not retry it.
 	var pauses []time.Duration
-	for attempt := range 12 {
+	for last := env.now; attempts < 13; {
+		before := attempts
 		result, _ := env.reconcile()
-		if attempts != attempt+1 || result.RequeueAfter > 50*time.Millisecond {
-			t.Fatalf("attempt %d: %d attempts so far, next reconcile after %s", attempt+1, attempts, result.RequeueAfter)
+		if attempts > before {
+			pauses, last = append(pauses, env.now.Sub(last)), env.now
+			if result.RequeueAfter > 50*time.Millisecond {
+				t.Fatalf("attempt %d: next reconcile after %s", attempts, result.RequeueAfter)
+			}
 		}
-		env.now = env.now.Add(result.RequeueAfter)
-		for range 3 {
-			result, _ = env.reconcile()
-		}
-		if attempts != attempt+1 {
-			t.Fatalf("attempt %d: retried too early", attempt+1)
-		}
-		pauses = append(pauses, result.RequeueAfter)
-		env.now = env.now.Add(result.RequeueAfter)
+		env.now = env.now.Add(min(result.RequeueAfter, time.Second))
 	}
-	if !slices.IsSorted(pauses) || pauses[11] < 19*time.Second || pauses[11] > 20*time.Second {
+	if !slices.IsSorted(pauses) || pauses[12] < 19*time.Second || pauses[12] > 20*time.Second {
 		t.Errorf("the pauses must grow to 20s: %v", pauses)
 	}
 	if got := env.snapshots[len(env.snapshots)-1].LastFailure; got == nil || got.Count != 12 || got.Message != "no image x; build it" || got.Reason != "ImageMissing" || got.Action != "docker: do it" {
@@ -73,6 +69,7 @@ func TestFailuresAreInSnapshot(t *testing.T) {
 	}
 
 	failure = errors.New("something else")
+	env.now = env.now.Add(20 * time.Second)
 	env.reconcile()
 	if env.countLogs("something else") != 1 {
 		t.Error("a different failure must be logged")
@@ -99,7 +96,7 @@ func TestFailuresWithOtherValuesSlowDown(t *testing.T) {
 		return plan.New(plan.Act("Creating", "", plan.Create{Object: plan.Intent(configMapKind, wanted), Reason: "it is wanted"}), clusterv1.MachineStatus{})
 	}, testMachine())
 	tries := 0
-	env.refuse = func(string) error { tries++; return errors.New("quota exceeded") }
+	env.refuse = refusingActions(&tries)
 	for begin := env.now; env.now.Before(begin.Add(time.Minute)); {
 		result, _ := env.reconcile()
 		env.now = env.now.Add(result.RequeueAfter)
@@ -108,10 +105,6 @@ func TestFailuresWithOtherValuesSlowDown(t *testing.T) {
 		t.Errorf("the action was tried %d times in a minute, want at most 12", tries)
 	}
 	// A corrected object is retried immediately.
-	machine := &clusterv1.Machine{}
-	if err := env.server.Get(t.Context(), subjectKey, machine); err != nil {
-		t.Fatal(err)
-	}
 	env.reconcile()
 	before := tries
 	for range 3 {
@@ -120,6 +113,7 @@ func TestFailuresWithOtherValuesSlowDown(t *testing.T) {
 	if tries != before {
 		t.Fatal("the action was retried too early")
 	}
+	machine := env.shownMachine()
 	machine.Generation++
 	if err := env.server.Update(t.Context(), machine); err != nil {
 		t.Fatal(err)
@@ -142,7 +136,7 @@ func TestAlternatingFailuresSlowDown(t *testing.T) {
 		}
 		return plan.New(plan.Act("Working", "", work), clusterv1.MachineStatus{})
 	}, testMachine())
-	env.refuse = func(string) error { tries++; return errors.New("no space") }
+	env.refuse = refusingActions(&tries)
 	for begin := env.now; env.now.Before(begin.Add(time.Minute)); {
 		result, _ := env.reconcile()
 		env.now = env.now.Add(max(result.RequeueAfter, time.Millisecond))
@@ -345,5 +339,16 @@ func TestRejectedStatusAndFailureAreLogged(t *testing.T) {
 	env.reconcile()
 	if env.countLogs("refused: apply status") != 1 || env.countLogs("refused: create ConfigMap") != 1 {
 		t.Errorf("the log must have both failures: %q", env.logs)
+	}
+}
+
+// refusingActions counts the writes that it refuses. It accepts the status, which reports the failure.
+func refusingActions(tries *int) func(string) error {
+	return func(write string) error {
+		if write == "apply status" {
+			return nil
+		}
+		*tries++
+		return errors.New("quota exceeded")
 	}
 }

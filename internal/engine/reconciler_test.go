@@ -93,10 +93,10 @@ func TestInvalidPlansAreRejected(t *testing.T) {
 			env := newTestEnv(t, Options{}, writesConfigMaps(), func(snapshot) plan.Plan[clusterv1.MachineStatus] {
 				return plan.New(test.decision, clusterv1.MachineStatus{Phase: "Pending"})
 			}, testMachine())
-			for range 3 {
+			for i := range 3 {
 				result, writes := env.reconcile()
-				if len(writes) > 0 {
-					t.Errorf("a rejected plan caused the writes %v", writes)
+				if len(writes) > 1 || len(writes) > 0 && i > 0 || env.shownPhase() != "" || env.shownOutcome() != "Blocked PlanRefused" {
+					t.Errorf("a rejected plan caused the writes %v, and the outcome %q", writes, env.shownOutcome())
 				}
 				if result.RequeueAfter <= 0 {
 					t.Error("a rejected plan must be retried later")

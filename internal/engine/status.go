@@ -180,10 +180,13 @@ func findCondition(status map[string]any, conditionType string) map[string]any {
 func addCondition(intent *unstructured.Unstructured, c metav1.Condition) {
 	status := intent.Object["status"].(map[string]any)
 	list, _ := status["conditions"].([]any)
-	status["conditions"] = append(list, map[string]any{
-		"type": c.Type, "status": string(c.Status), "reason": c.Reason, "message": c.Message,
-		"observedGeneration": c.ObservedGeneration, "lastTransitionTime": c.LastTransitionTime.ToUnstructured(),
-	})
+	fields := map[string]any{
+		"type": c.Type, "status": string(c.Status), "reason": c.Reason, "message": c.Message, "lastTransitionTime": c.LastTransitionTime.ToUnstructured(),
+	}
+	if c.ObservedGeneration != 0 { // a move leaves it out, and a 0 would be written again and again
+		fields["observedGeneration"] = c.ObservedGeneration
+	}
+	status["conditions"] = append(list, fields)
 }
 
 // conditionUpdates returns the applied objects of a plan that only writes conditions of other objects;

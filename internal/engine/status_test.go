@@ -41,7 +41,7 @@ func (env *testEnv) shownPhase() string {
 func TestStatusIsDebounced(t *testing.T) {
 	phase := 0
 	env := newStatusEnv(t, func() (plan.Decision, clusterv1.MachineStatus) {
-		return plan.Wait("Underway", "not finished"), clusterv1.MachineStatus{Phase: fmt.Sprint(phase)}
+		return plan.Wait("Underway", "not finished").AsPlanned(), clusterv1.MachineStatus{Phase: fmt.Sprint(phase)}
 	})
 	began, written := env.now, 0
 	for phase = range 50 {

@@ -168,3 +168,4 @@ status:
   currentHealthy: 1
   conditions:
   - {type: RemediationAllowed, status: "False", reason: TooManyUnhealthy, lastTransitionTime: "2026-11-26T11:58:00Z", message: "2 of 3 machines are unhealthy, and remediation is allowed up to 1"}
+  - {type: machinehealthcheck.slipway.dev/Blocked, status: "True", reason: RemediationRestricted, lastTransitionTime: "2026-11-26T11:58:00Z", message: "2 of 3 machines are unhealthy, and remediation is allowed up to 1"}

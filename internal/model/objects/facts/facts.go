@@ -35,7 +35,7 @@ func (s Subject) String() string {
 // maxType is the limit of the API for the type of a condition.
 const maxType = 316
 
-var validSubject = regexp.MustCompile(`^\.[A-Za-z0-9]+\.([-a-z0-9]+_)?[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?$`)
+var validSubject = regexp.MustCompile(`^[A-Za-z0-9]+/[-a-z0-9]*/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?$`)
 
 // Type appends a subject to the type of a condition. It leaves out a subject for which the API server would refuse the whole status.
 func Type(base string, subject Subject) string {
@@ -46,7 +46,7 @@ func Type(base string, subject Subject) string {
 	if subject.Namespace != "" {
 		end = "." + subject.Kind + "." + subject.Namespace + "_" + subject.Name
 	}
-	if len(base)+len(end) > maxType || !validSubject.MatchString(end) {
+	if len(base)+len(end) > maxType || !validSubject.MatchString(subject.Kind+"/"+subject.Namespace+"/"+subject.Name) {
 		return base
 	}
 	return base + end

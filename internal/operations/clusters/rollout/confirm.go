@@ -6,12 +6,13 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/forecast"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -46,18 +47,18 @@ func acts(tree clustertree.Tree, object clustertree.Object, next forecast.Contro
 	}) {
 		return false
 	}
-	return next.Outcome == string(plan.Acting) && !slices.ContainsFunc(object.Conditions, func(c metav1.Condition) bool {
-		return diagnosis.FailureEvent(tree, object.GetUID(), c) != nil ||
-			slices.ContainsFunc(next.Actions, func(step forecast.PlannedAction) bool { return strings.Contains(c.Message, step.Action+": ") })
-	})
+	return next.Outcome == string(plan.Acting) && diagnosis.HeldBy(tree, object, outcomes.Failing).State == ""
 }
 
-// hasGotTemplates is needed for a control plane, whose plan has no step without a connection to its cluster.
+// hasGotTemplates is needed for a control plane, whose plan has no step without a connection to its cluster. A template that is older
+// than the block is wrong, not missing.
 func hasGotTemplates(tree clustertree.Tree, p diagnosis.Problem, read clustertree.TemplateReader) bool {
-	event := diagnosis.BlockedEvent(tree, p.GetUID(), p.Condition)
-	return event != nil && event.Reason == "TemplateNotAvailable" && strings.Contains(event.Note, "does not exist") &&
-		!slices.ContainsFunc(clustertree.References(p.Object), func(reference clustertree.Reference) bool {
-			template, _ := read(reference.Kind, reference.Name)
-			return template == nil
-		})
+	references := clustertree.References(p.Object)
+	isAwaited := func(r clustertree.Reference) bool {
+		return r.Kind.Kind == p.Outcome.Awaited.Kind && r.Name == p.Outcome.Awaited.Name
+	}
+	return slices.ContainsFunc(references, isAwaited) && !slices.ContainsFunc(references, func(reference clustertree.Reference) bool {
+		template, _ := read(reference.Kind, reference.Name)
+		return template == nil || !template.GetCreationTimestamp().After(p.Outcome.LastTransitionTime.Add(-time.Second)) && isAwaited(reference)
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -36,16 +37,15 @@ var missingTemplate = strings.Replace(blockedWorkers, "or slipway.dev/update-str
 {apiVersion: cluster.x-k8s.io/v1beta2, kind: MachineSet,
   metadata: {namespace: ns, name: w-1, uid: set, ownerReferences: [{kind: MachineDeployment, name: w, uid: w, controller: true}]},
   spec: {clusterName: a, template: {spec: {infrastructureRef: {apiGroup: example.com, kind: Template, name: missing}}}},
-  status: {conditions: [{type: ScalingUp, status: "True", message: "it does not exist"}, {type: Paused, status: "False"}]}}
----
-{apiVersion: events.k8s.io/v1, kind: Event, metadata: {namespace: ns, name: e}, type: Warning, action: Plan, reason: TemplateNotAvailable,
-  regarding: {uid: set}, note: it does not exist}`
+  status: {conditions: [{type: ScalingUp, status: "True"}, {type: Paused, status: "False"},
+    {type: machineset.slipway.dev/Blocked.Template.missing, status: 'True', reason: TemplateNotAvailable}]}}`
 
 // No time passes in this test: each state may last for as long as the controllers take.
 func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
 	acting := func(object string) []forecast.ControllerPlan {
 		return []forecast.ControllerPlan{{Object: object, Outcome: "Acting", Actions: []forecast.PlannedAction{{Action: "apply X"}}}}
 	}
+	const failing = `{type: machinedeployment.slipway.dev/Failing, status: "True", reason: ActionFailed}`
 	const never = "{name: w, metadata: {annotations: {slipway.dev/update-strategy: Replace}}}"
 	for name, test := range map[string]struct {
 		objects string
@@ -62,10 +62,10 @@ func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
 		"the owner has only reported it":    {missingTemplate, nil, acting("MachineDeployment ns/w"), false},
 		"the topology has only reported it": {missingTemplate, nil, acting("Cluster ns/a"), false},
 		"other workers change":              {missingTemplate, nil, acting("MachineDeployment ns/other"), true},
-		"the step of the owner fails":       {missingTemplate, []string{`message: ""`, `message: "apply X: refused"`}, acting("MachineDeployment ns/w"), true},
-		"the template exists now":           {missingTemplate, []string{"name: missing", "name: created"}, nil, false},
-		"the Cluster is paused":             {missingTemplate, []string{`"False"`, `"True"`, "paused: false", "paused: true", "Warning", "Normal"}, nil, true},
-		"the Cluster was resumed":           {missingTemplate, []string{`"False"`, `"True"`, "Warning", "Normal"}, nil, false},
+		"the step of the owner fails":       {missingTemplate, []string{`{type: RollingOut, status: "True", message: ""}`, failing}, acting("MachineDeployment ns/w"), true},
+		"the template exists now":           {missingTemplate, []string{"missing", "created"}, nil, false},
+		"the Cluster is paused":             {missingTemplate, []string{`"False"`, `"True"`, "paused: false", "paused: true", "Blocked", "Waiting"}, nil, true},
+		"the Cluster was resumed":           {missingTemplate, []string{`"False"`, `"True"`, "Blocked", "Waiting"}, nil, false},
 	} {
 		content, err := manifest.Read([]byte(strings.NewReplacer(test.edits...).Replace(test.objects)))
 		if err != nil {
@@ -83,6 +83,7 @@ func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
 		template.SetGroupVersionKind(kind)
 		template.SetNamespace("ns")
 		template.SetName("created")
+		template.SetCreationTimestamp(metav1.Now())
 		mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{kind.GroupVersion()})
 		mapper.Add(kind, meta.RESTScopeNamespace)
 		api := fake.NewClientBuilder().WithRESTMapper(mapper).WithObjects(template).Build()

@@ -13,6 +13,8 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 )
 
 // Object is an object of any kind, with its conditions.
@@ -20,6 +22,18 @@ type Object struct {
 	metav1.Object
 	Kind       string
 	Conditions []metav1.Condition
+	// Outcomes and Facts are the conditions of the packages with these names, which Conditions lacks.
+	Outcomes []outcomes.Outcome
+	Facts    []metav1.Condition
+}
+
+func newObject(kind string, object metav1.Object, all []metav1.Condition) Object {
+	o := Object{Object: object, Kind: kind, Conditions: all, Outcomes: outcomes.In(all)}
+	if len(o.Outcomes) > 0 || slices.ContainsFunc(all, facts.Is) {
+		o.Facts = slices.DeleteFunc(slices.Clone(all), func(c metav1.Condition) bool { return !facts.Is(c) })
+		o.Conditions = slices.DeleteFunc(slices.Clone(all), func(c metav1.Condition) bool { return facts.Is(c) || outcomes.Is(c) })
+	}
+	return o
 }
 
 // String returns "Kind/name".
@@ -27,7 +41,7 @@ func (o Object) String() string { return o.Kind + "/" + o.GetName() }
 
 // Of returns an object that was read by the contract.
 func Of(object *contract.Object) Object {
-	return Object{Kind: object.GetKind(), Object: object, Conditions: object.Conditions()}
+	return newObject(object.GetKind(), object, object.Conditions())
 }
 
 // OfUnstructured returns an object of any kind.
@@ -35,37 +49,37 @@ func OfUnstructured(object *unstructured.Unstructured) Object { return Of(fromUn
 
 // OfCluster returns a Cluster.
 func OfCluster(cluster *clusterv1.Cluster) Object {
-	return Object{Kind: ClusterKind.Kind, Object: cluster, Conditions: cluster.Status.Conditions}
+	return newObject(ClusterKind.Kind, cluster, cluster.Status.Conditions)
 }
 
 // OfMachine returns a Machine.
 func OfMachine(machine clusterv1.Machine) Object {
-	return Object{Kind: MachineKind.Kind, Object: &machine, Conditions: machine.Status.Conditions}
+	return newObject(MachineKind.Kind, &machine, machine.Status.Conditions)
 }
 
 // OfMachineSet returns a MachineSet.
 func OfMachineSet(set clusterv1.MachineSet) Object {
-	return Object{Kind: MachineSetKind.Kind, Object: &set, Conditions: set.Status.Conditions}
+	return newObject(MachineSetKind.Kind, &set, set.Status.Conditions)
 }
 
 // OfMachineDeployment returns a MachineDeployment.
 func OfMachineDeployment(deployment clusterv1.MachineDeployment) Object {
-	return Object{Kind: MachineDeploymentKind.Kind, Object: &deployment, Conditions: deployment.Status.Conditions}
+	return newObject(MachineDeploymentKind.Kind, &deployment, deployment.Status.Conditions)
 }
 
 // OfMachinePool returns a MachinePool.
 func OfMachinePool(pool clusterv1.MachinePool) Object {
-	return Object{Kind: MachinePoolKind.Kind, Object: &pool, Conditions: pool.Status.Conditions}
+	return newObject(MachinePoolKind.Kind, &pool, pool.Status.Conditions)
 }
 
 // OfSettings returns ClusterSettings.
 func OfSettings(object *configv1.ClusterSettings) Object {
-	return Object{Kind: configv1.ClusterSettingsKind, Object: object, Conditions: object.Status.Conditions}
+	return newObject(configv1.ClusterSettingsKind, object, object.Status.Conditions)
 }
 
 // OfResourceSet returns a ClusterResourceSet.
 func OfResourceSet(set addonsv1.ClusterResourceSet) Object {
-	return Object{Kind: ClusterResourceSetKind.Kind, Object: &set, Conditions: set.Status.Conditions}
+	return newObject(ClusterResourceSetKind.Kind, &set, set.Status.Conditions)
 }
 
 // ObservedGeneration returns the generation that the conditions are about; 0 if the object does not report it.
@@ -171,4 +185,9 @@ func (o Object) Content() map[string]any {
 	}
 	content["apiVersion"], content["kind"] = version.String(), o.Kind
 	return content
+}
+
+// HasOutcomes reports whether anything holds up a controller of the tree.
+func (t Tree) HasOutcomes() bool {
+	return slices.ContainsFunc(t.Objects(), func(o Object) bool { return len(o.Outcomes) > 0 })
 }

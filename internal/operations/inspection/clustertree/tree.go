@@ -44,10 +44,10 @@ type Tree struct {
 	ResourceSetBinding *addonsv1.ClusterResourceSetBinding
 	// Charts are the HelmChartProxies that select the Cluster; their conditions are about all their Clusters. Releases are its HelmReleaseProxies.
 	Charts, Releases []*contract.Object
-	// BlockedEvents are the events with which controllers report blocked objects.
-	BlockedEvents []eventsv1.Event
-	// FailureEvents report failed actions.
-	FailureEvents []eventsv1.Event
+	// Now is set by a caller that asks whether a wait or a failure has lasted too long.
+	Now time.Time
+	// BlockedEvents and FailureEvents are the only reports of blocked objects and failed actions by controllers without outcomes.
+	BlockedEvents, FailureEvents []eventsv1.Event
 	// ProviderEvents are the other warnings.
 	ProviderEvents []eventsv1.Event
 	// Policies select the Cluster, and Window is their verdict at the time of New. Both are empty without the right to list them.

@@ -9,9 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // IsAboutAddons selects the conditions that only AddonProblems returns. Restores, rotations and rollouts continue in spite of them.
@@ -68,7 +70,7 @@ const slowStart = 6 * time.Minute
 // requests after pauses.
 func (p Problem) Lag() time.Duration {
 	switch refusal, _ := RefusalIn(p.Object, p.Condition.Message); {
-	case lacksStart(p.Condition), refusal == NoCapacity:
+	case lacksStart(p.Condition), refusal == foreign.NoCapacity, p.Outcome.Reason == hostsv1.HostUnreachableReason: // a host may be rebooting
 		return slowStart
 	case IsAboutAddons(p.Condition), refusal != "", clustertree.IsOfCharts(p.Kind):
 		return addons.QuietPeriod

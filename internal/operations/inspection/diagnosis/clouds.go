@@ -4,7 +4,6 @@ package diagnosis
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,37 +16,6 @@ import (
 	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
-// Refusal is a kind of error of a cloud. Its text begins a message.
-type Refusal string
-
-const (
-	BadCredentials Refusal = "the provider's credentials are wrong or have expired"
-	NoRights       Refusal = "the provider's credentials lack a right"
-	NoImage        Refusal = "there is no machine image"
-	OverQuota      Refusal = "a quota of the cloud account is exceeded"
-	NoCapacity     Refusal = "the cloud has no capacity"
-)
-
-// refusals has the error codes of AWS and the usual ones of other clouds. The first match decides. Providers give all of them the same
-// reason, so only the message has the cause.
-var refusals = []struct {
-	Refusal
-	pattern *regexp.Regexp
-}{
-	{"", regexp.MustCompile(`\b(Request|[rR]ate)LimitExceeded|\bThrottling|TooManyRequests|(?i)rate[ _]limit`)}, // these end by themselves
-	{NoImage, regexp.MustCompile(`found no AMIs|Not authorized for images|\bInvalidAMIID\.\w+|\b\w*ImageNotFound\b|no (VM )?images? (was |were )?found|` +
-		`/images/\S+ was not found`)},
-	{BadCredentials, regexp.MustCompile(`\b(AuthFailure|InvalidClientTokenId|InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken\w*|RequestExpired|` +
-		`UnrecognizedClientException|NoCredentialProviders|AADSTS\d+|InvalidAuthenticationToken\w*|invalid_grant|invalid_client)\b|` +
-		`failed to refresh cached credentials|static credentials are empty|Authentication failed|unable to authenticate|incorrect user name or password`)},
-	{OverQuota, regexp.MustCompile(`\b\w+LimitExceeded\w*|\w*Quota(Exceeded|Reached)\w*|\bMaxSpotInstanceCountExceeded|\bTooManyLoadBalancers|` +
-		`resource_limit_exceeded|(?i)quota[ _]exceeded|exceeding approved [\w ]+ quota|Quota '\w+' exceeded`)},
-	{NoRights, regexp.MustCompile(`\b(UnauthorizedOperation|AccessDenied\w*|\w*AuthorizationFailed|OptInRequired|PERMISSION_DENIED)\b|` +
-		`Required '[\w.]+' permission`)},
-	{NoCapacity, regexp.MustCompile(`\b(Insufficient\w*Capacity|SkuNotAvailable|(Zonal)?AllocationFailed|ZONE_RESOURCE_POOL_EXHAUSTED\w*)\b|` +
-		`resource_unavailable|No valid host was found`)},
-}
-
 // IsOfOtherProvider is false for the kinds that Slipway's controllers report on.
 func IsOfOtherProvider(object clustertree.Object) bool {
 	_, byContract := object.Object.(*contract.Object)
@@ -56,19 +24,15 @@ func IsOfOtherProvider(object clustertree.Object) bool {
 
 // RefusalIn returns the kind of error in a message about an object of another provider, and its code; empty for other messages.
 // Only credentials and rights can keep an object from being deleted.
-func RefusalIn(object clustertree.Object, message string) (_ Refusal, code string) {
+func RefusalIn(object clustertree.Object, message string) (_ foreign.Refusal, code string) {
 	if message == "" || !IsOfOtherProvider(object) {
 		return "", ""
 	}
-	for _, known := range refusals {
-		if code := known.pattern.FindString(message); code != "" {
-			if object.GetDeletionTimestamp() != nil && known.Refusal != BadCredentials && known.Refusal != NoRights {
-				break
-			}
-			return known.Refusal, code
-		}
+	refusal, code := foreign.RefusalIn(message)
+	if object.GetDeletionTimestamp() != nil && refusal != foreign.BadCredentials && refusal != foreign.NoRights {
+		return "", ""
 	}
-	return "", ""
+	return refusal, code
 }
 
 // withRefusal puts the kind of error before the provider's words, which lists cut short.

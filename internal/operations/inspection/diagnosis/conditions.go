@@ -19,6 +19,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -44,7 +45,7 @@ var negativePolarityConditions = map[string]bool{
 
 // IsAbnormal reports whether a condition differs from that of a settled, healthy object.
 func IsAbnormal(condition metav1.Condition) bool {
-	if negativePolarityConditions[condition.Type] {
+	if negativePolarityConditions[condition.Type] || outcomes.Is(condition) {
 		return condition.Status == metav1.ConditionTrue
 	}
 	return condition.Status != metav1.ConditionTrue
@@ -62,7 +63,7 @@ var readinessConditions = []string{
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
-	setAside, paused, chartProblem, ofOwnKind, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
+	setAside, paused, chartProblem, ofOwnKind, deleting, withoutEtcd, abnormal, BlockOf, poolObjectNotReady, RolloutPaused, notReported, notObserved,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.

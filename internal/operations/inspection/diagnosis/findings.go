@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -87,6 +88,11 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 	if chain.displaced != nil {
 		add(Blocked, *chain.displaced)
 	}
+	for _, p := range a.stopped(start) {
+		if !slices.ContainsFunc(list, p.repeats) {
+			add(Blocked, p)
+		}
+	}
 	isCluster := start.Kind == clusterv1.ClusterKind && tree.Cluster != nil
 	if isCluster && start.GetDeletionTimestamp() == nil && paused(start) == nil {
 		add(Failed, a.failures(root)...)
@@ -95,6 +101,18 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 	}
 	add(Warning, Warnings(tree, start)...)
 	return list
+}
+
+// repeats reports whether a stopped controller adds nothing to a finding, as an owner that passes on the block of its Machine.
+func (p Problem) repeats(f Finding) bool {
+	awaited := p.Outcome.Awaited
+	same := p.Outcome.Reason == f.Condition.Reason || p.Outcome.Reason == f.Outcome.Reason && (awaited == f.Outcome.Awaited || awaited.Name == "")
+	return f.NeedsAction && (same || awaited.Kind == f.Kind && awaited.Name == f.GetName())
+}
+
+// NeedsAction reports whether findings have one that stays, and holds up work or service, until a user acts.
+func NeedsAction(list []Finding) bool {
+	return slices.ContainsFunc(list, func(f Finding) bool { return f.NeedsAction && f.Level != Warning })
 }
 
 // WorstChild returns the part that explains an object which itself waits for nothing; nil for other objects. It prefers one that needs
@@ -125,9 +143,9 @@ func (a analysis) levelOf(root Problem) Level {
 		return Blocked
 	case a.isOutage(c), c.Type == storagev1.VolumesAvailableCondition, FailedMachine(a.Tree, root) != nil:
 		return Failed
-	case root.NeedsAction:
+	case root.NeedsAction && !root.Overdue:
 		return Blocked
-	case root.IsHeld(), c.Reason == volumes.MovingReason, c.Reason == configv1.BuildingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
+	case root.Outcome.State == outcomes.Planned, root.IsHeld(), c.Reason == volumes.MovingReason, c.Reason == configv1.BuildingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
 		root.Proceeds(), c.Type == clusterv1.TopologyReconciledCondition && reconciling.TopologyIsApplied(c):
 		return Planned
 	}
@@ -177,9 +195,9 @@ func (a analysis) otherFailure(machine *clusterv1.Machine) *Problem {
 
 // blockedParts returns the objects that no owner reports.
 func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
-	for _, name := range []string{storagev1.VolumeTasksProgressingCondition, configv1.SettingsAppliedCondition, configv1.ProgramsAvailableCondition} {
-		if found := withStatus(cluster, name, metav1.ConditionFalse); found != nil && conditionNeedsAction(*found) {
-			list = append(list, Problem{Object: cluster, Condition: *found, NeedsAction: true})
+	for _, c := range cluster.Conditions {
+		if c.Status == metav1.ConditionFalse && conditionNeedsAction(c) {
+			list = append(list, Problem{Object: cluster, Condition: c, NeedsAction: true})
 		}
 	}
 	for _, release := range a.releases(cluster) {
@@ -199,14 +217,12 @@ func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
 func (a analysis) risks() (list []Problem) {
 	add := func(object clustertree.Object, conditionType string) {
 		c := withStatus(object, conditionType, metav1.ConditionFalse)
-		isRisk := c != nil && c.Reason != clusterv1.TooFewUnhealthyReason
-		if isRisk && !slices.ContainsFunc(list, func(p Problem) bool { return p.Condition.Message == c.Message }) {
+		if c != nil && !slices.ContainsFunc(list, func(p Problem) bool { return p.Condition.Message == c.Message }) {
 			list = append(list, Problem{Object: object, Condition: *c, NeedsAction: true})
 		}
 	}
 	for _, object := range a.Objects() {
 		add(object, hosts.BundleCondition)
-		add(object, clusterv1.RemediationAllowedCondition)
 		if len(a.Machines) == 0 { // they were not read
 			add(object, hostsv1.HostHealthyCondition)
 		}

@@ -20,6 +20,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -67,21 +68,21 @@ func ownProblem(object clustertree.Object) *Problem {
 	if condition == nil {
 		return nil
 	}
-	problem := &Problem{Object: object, Condition: *condition}
+	problem := &Problem{Object: object, Condition: *condition, Outcome: outcomeFor(clustertree.Tree{}, object, *condition)}
 	switch {
 	case condition.Type == clusterv1.SetAsideCondition, condition.Type == clusterv1.PausedCondition:
 		problem.NeedsAction = true
 	case condition.Type == changeNotObserved.Type, isOfEarlierSpec(*problem):
 		problem.Condition = changeNotObserved
 	case condition.Reason != NotReportedReason:
-		problem.NeedsAction = kindRules[object.Kind].needsAction(*condition)
+		problem.NeedsAction = BlockOf(object) != nil || kindRules[object.Kind].needsAction(*condition)
 	}
 	return problem
 }
 
 // Proceeds reports whether a problem ends with time, and waits for nothing else.
 func (p Problem) Proceeds() bool {
-	return !p.NeedsAction && (p.Condition.Reason == waves.ProvingReason || p.Condition.Reason == configv1.RemovalStartsSoonReason ||
+	return !p.NeedsAction && (p.Outcome.State == outcomes.Planned || p.Condition.Reason == waves.ProvingReason || p.Condition.Reason == configv1.RemovalStartsSoonReason ||
 		p.Kind == storagev1.VolumeTaskKind && p.Condition.Type == storagev1.SucceededCondition)
 }
 

@@ -3,7 +3,6 @@
 package diagnosis
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,23 +12,22 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // A Machine usually starts or is updated within usualStart, and is drained or deleted within usualStop.
 // A controller reacts within usualReaction.
 const usualStart, usualStop, usualReaction = 5 * time.Minute, time.Minute, 20 * time.Second
 
-// ordinaryReasons occur in each creation and rollout. An unknown reason, as of another provider, may be a failure.
+// ordinaryReasons occur in each creation and rollout. Another reason may be a failure, unless its controller only waits.
 var ordinaryReasons = []string{
 	"NotReady", "NotAvailable", "NotProvisioned", "NotCompleted", "Provisioning", "LoadingImages", "Bootstrapping",
 	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy",
 	clusterv1.RollingOutReason, clusterv1.ScalingUpReason, clusterv1.ScalingDownReason, clusterv1.DeletingReason, "DrainingNode", "DeletingNode",
 }
-
-// troubleWords is needed because the reasons of summaries are the same for a failure.
-var troubleWords = regexp.MustCompile(`(?i)\b(blocked|cannot|fail(s|ed|ing)|refuse[sd]|denied|exit code|timed out|does not answer)\b`)
 
 // OrdinaryUntil returns the time until which a root cause is a normal step of a change; zero if it is none. Each Machine must
 // be ready, or be starting, stopping or in an update.
@@ -41,21 +39,21 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 	if c.Reason == starts.WaitingReason {
 		return c.LastTransitionTime.Add(usualTurn)
 	}
-	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
+	usual := root.Outcome.State == outcomes.Waiting && root.Outcome.Reason == c.Reason ||
+		slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
 	if !usual || root.IsHeld() || root.NeedsAction {
 		return time.Time{}
 	}
-	showsFailure := root.Replacement != nil || troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil
-	if showsFailure {
+	if root.Replacement != nil || root.Outcome.State == outcomes.Failing || IsOfOtherProvider(root.Object) && foreign.ReportsFailure(c.Message) {
 		return time.Time{}
 	}
 	var limits []time.Time
 	for _, machine := range tree.Machines {
 		switch record := inplace.RecordOf(&machine); {
+		case machine.DeletionTimestamp != nil:
+			limits = append(limits, stopLimit(tree, machine))
 		case record.Problem != "" || conditions.HasStatus(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse):
 			return time.Time{}
-		case machine.DeletionTimestamp != nil:
-			limits = append(limits, machine.DeletionTimestamp.Add(usualStop))
 		case record.Step == inplace.Draining:
 			limits = append(limits, record.Since.Add(usualStop))
 		case record.Active():
@@ -78,4 +76,12 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		return time.Time{}
 	}
 	return slices.MinFunc(limits, time.Time.Compare)
+}
+
+// stopLimit gives a provider more time than a drain, because it cleans a host or waits for a cloud.
+func stopLimit(tree clustertree.Tree, machine clusterv1.Machine) time.Time {
+	if infra := tree.InfraMachines[machine.Name]; infra != nil && infra.GetDeletionTimestamp() != nil {
+		return infra.GetDeletionTimestamp().Add(usualStart)
+	}
+	return machine.DeletionTimestamp.Add(usualStop)
 }

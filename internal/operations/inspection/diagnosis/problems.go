@@ -4,18 +4,13 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
-	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
@@ -30,79 +25,26 @@ type Problem struct {
 	Condition metav1.Condition
 	// NeedsAction is true if the problem remains until a user acts.
 	NeedsAction bool
+	// Overdue is true if it needs action only because it has lasted far longer than usual.
+	Overdue bool
 	// Outcome is what holds a controller of the object up; the zero value if nothing does.
 	Outcome outcomes.Outcome
 	// Replacement solves the problem without a user; nil for other problems.
 	Replacement *Replacement
 }
 
-// reasonsNeedingAction are condition reasons for problems that a controller cannot solve.
-var reasonsNeedingAction = map[string]bool{
-	"ImageNotAvailable": true, "NameTaken": true, "KernelLimitReached": true, "NetworkNotAvailable": true,
-	"ContainerEngineUnavailable": true, "InvalidLoadBalancerConfig": true, "InvalidBootstrapData": true,
-	"BootstrapFailed": true, "ContainerDeleted": true, "TopologyNotServed": true,
-	"KubeletRestarting": true, "NotAllowedByPolicy": true, "InvalidPolicy": true,
-	hostsv1.NoHostFitsReason: true, hostsv1.HostLostReason: true, hostsv1.BundleNotAvailableReason: true,
-}
-
-// providerReasons need action, and only conditions that otherwise summarize others report them.
-var providerReasons = []string{"NoProvider", clusterv1.ProviderUnavailableReason, clusterv1.TerminalFailureReason, clusterv1.WebhookUnavailableReason}
-
-// conditionsNeedingAction are combinations of a type, a status and a reason that need action. An empty reason matches all.
-var conditionsNeedingAction = []metav1.Condition{
-	{Type: clusterv1.PausedCondition, Status: metav1.ConditionTrue},
-	{Type: clusterv1.SetAsideCondition, Status: metav1.ConditionTrue},
-	{Type: clusterv1.TopologyReconciledCondition, Status: metav1.ConditionFalse, Reason: clusterv1.ReconcileFailedReason},
-	{Type: clusterv1.RotatingAuthoritiesCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RotationBlockedReason},
-	{Type: clusterv1.EtcdQuorumLostCondition, Status: metav1.ConditionTrue},
-	{Type: storagev1.VolumeTasksProgressingCondition, Status: metav1.ConditionFalse},
-	{Type: configv1.ProgramsAvailableCondition, Status: metav1.ConditionFalse, Reason: configv1.BuildFailedReason},
-	{Type: clusterv1.RestoringEtcdCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RestoreBlockedReason},
-	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},
-	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: addonsv1.WrongSecretTypeReason},
-	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: "InvalidManifest"},
-}
-
-func conditionNeedsAction(condition metav1.Condition) bool {
-	if condition.Status != metav1.ConditionTrue && (reasonsNeedingAction[condition.Reason] || slices.Contains(providerReasons, condition.Reason)) {
-		return true
+// conditionNeedsAction covers what stops no controller, but their work or the cluster itself.
+func conditionNeedsAction(c metav1.Condition) bool {
+	switch c.Type {
+	case clusterv1.PausedCondition, clusterv1.SetAsideCondition, clusterv1.EtcdQuorumLostCondition, storagev1.VolumeTasksProgressingCondition:
+		return IsAbnormal(c) && c.Status != metav1.ConditionUnknown
 	}
-	return asksToStopPod(condition) || SettingsNeedAction(condition) || slices.ContainsFunc(conditionsNeedingAction, func(c metav1.Condition) bool {
-		return c.Type == condition.Type && c.Status == condition.Status && (c.Reason == "" || c.Reason == condition.Reason)
-	})
+	return c.Reason == configv1.BuildFailedReason || asksToStopPod(c) || SettingsNeedAction(c)
 }
 
 // TopologyFailed reports whether the controller cannot create a Cluster from its ClusterClass.
 func TopologyFailed(condition metav1.Condition) bool {
 	return condition.Type == clusterv1.TopologyReconciledCondition && condition.Status == metav1.ConditionFalse && condition.Reason == clusterv1.ReconcileFailedReason
-}
-
-// BlockedEvent returns the event with which a controller reported the object as blocked, if the condition still has its
-// message; nil otherwise. Its reason is more specific than that of most conditions.
-//
-// The comparison only detects outdated events, which Kubernetes keeps for an hour: controllers write the same message to
-// the event and to the condition.
-func BlockedEvent(tree clustertree.Tree, uid types.UID, condition metav1.Condition) *eventsv1.Event {
-	for i := range tree.BlockedEvents {
-		event := &tree.BlockedEvents[i]
-		note := strings.TrimSuffix(event.Note, " ...") // the engine truncates long notes
-		if event.Regarding.UID == uid && note != "" && strings.Contains(condition.Message, note) {
-			return event
-		}
-	}
-	return nil
-}
-
-// FailureEvent is like BlockedEvent for an action that failed. Its note begins with the action, which conditions omit.
-func FailureEvent(tree clustertree.Tree, uid types.UID, condition metav1.Condition) *eventsv1.Event {
-	for i := range tree.FailureEvents {
-		event := &tree.FailureEvents[i]
-		_, failure, _ := strings.Cut(strings.TrimSuffix(event.Note, " ..."), ": ")
-		if event.Regarding.UID == uid && failure != "" && strings.Contains(condition.Message, failure) {
-			return event
-		}
-	}
-	return nil
 }
 
 // Problems returns all problems of a cluster: first the ones that need action, and causes before their effects.
@@ -128,11 +70,17 @@ func Problems(tree clustertree.Tree) []Problem {
 	return ActionFirst(list)
 }
 
+// besideRollouts are the controllers of a Cluster without which its machines still change, so that they end no wait for those.
+var besideRollouts = []string{"dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates"}
+
 // ClusterProblems returns the problems of the Cluster itself: a pause, a hook, or a missing object. Its other conditions
 // summarize other objects.
 func ClusterProblems(tree clustertree.Tree) []Problem {
 	return slices.DeleteFunc(problemsOf(tree, clustertree.OfCluster(tree.Cluster)), func(p Problem) bool {
 		heldVersion := p.IsHeld() && p.Condition.Type == clusterv1.TopologyReconciledCondition
+		if slices.Contains(besideRollouts, p.Outcome.Controller) {
+			return true
+		}
 		return !p.NeedsAction && !heldVersion && !isMissingReference(p.Condition) && !waitsForExtension(p.Condition)
 	})
 }
@@ -230,35 +178,51 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 			continue
 		}
 		if asksForConsent(object, condition) {
-			own = append(own, Problem{Object: object, Condition: condition, NeedsAction: awaitsConsent(tree, object, condition)})
+			own = append(own, Problem{Object: object, Condition: condition, NeedsAction: awaitsConsent(tree, object, condition), Outcome: outcomeFor(tree, object, condition)})
 			continue
 		}
-		needsAction := conditionNeedsAction(condition) || BlockedEvent(tree, object.GetUID(), condition) != nil
-		needsAction = needsAction || condition.Type == addonsv1.ResourcesAppliedCondition && tree.ResourceSetNeedsAction(object)
-		needsAction = needsAction && !hostMayFollow(tree, condition)
-		if AsksAboutUpdate(condition) {
+		problem := Problem{Object: object, Condition: condition, Outcome: outcomeFor(tree, object, condition)}
+		explains := problem.Outcome.Reason == condition.Reason || problem.Outcome.Type == condition.Type
+		needsAction := conditionNeedsAction(condition) || condition.Type == addonsv1.ResourcesAppliedCondition && tree.ResourceSetNeedsAction(object)
+		switch {
+		case AsksAboutUpdate(condition):
 			needsAction = isCurrentStop(tree, object, condition)
+		case explains && stopsController(problem.Outcome, tree.Now):
+			needsAction = !hostMayFollow(tree, condition)
+		case explains && problem.Outcome.State != outcomes.Failing: // its controller knows that this passes
+		case isKnownBlock(condition) && (!summaryConditions[condition.Type] || slices.Contains(providerReasons, condition.Reason)):
+			needsAction = !hostMayFollow(tree, condition)
 		}
-		var replacement *Replacement
-		if needsAction {
-			replacement = replacementFor(tree, object, condition)
-			needsAction = replacement == nil
-		}
+		problem.setNeed(tree, needsAction)
 		abnormal := condition.Status == metav1.ConditionFalse
 		if negativePolarityConditions[condition.Type] || condition.Status == metav1.ConditionUnknown {
-			abnormal = needsAction
+			abnormal = problem.NeedsAction && IsAbnormal(condition)
 		}
-		switch problem := (Problem{Object: object, Condition: condition, NeedsAction: needsAction, Replacement: replacement}); {
+		switch {
 		case !abnormal, IsAboutAddons(condition), condition.Type == storagev1.VolumesAvailableCondition:
 		case summaryConditions[condition.Type]:
-			// The summarized condition needs the action, except that nothing else reports the problems of a provider.
-			problem.NeedsAction = needsAction && slices.Contains(providerReasons, condition.Reason)
 			summaries = append(summaries, problem)
 		default:
 			own = append(own, problem)
 		}
 	}
+	for _, o := range object.Outcomes {
+		reported := func(p Problem) bool { return p.NeedsAction && p.Outcome.Type == o.Type }
+		if stopsController(o, tree.Now) && !slices.ContainsFunc(own, reported) {
+			problem := Problem{Object: object, Condition: o.Condition, Outcome: o}
+			problem.setNeed(tree, true)
+			own = append(own, problem)
+		}
+	}
 	return partition(slices.Concat(own, summaries), func(p Problem) bool { return p.Condition.Message != "" })
+}
+
+// setNeed leaves no need for action to a problem that ends with the replacement of its Machine.
+func (p *Problem) setNeed(tree clustertree.Tree, needsAction bool) {
+	if needsAction {
+		p.Replacement = replacementFor(tree, p.Object, p.Condition)
+		p.NeedsAction = p.Replacement == nil
+	}
 }
 
 // ActionFirst joins lists of problems, and moves the ones that need action to the front.

@@ -22,9 +22,13 @@ func StateOnce(messages []string, rootCause string) []string {
 	for i, message := range slices.Backward(messages) {
 		var lines []string
 		for line := range strings.SplitSeq(message, "\n") {
-			line = withoutRepeatedEnd(line, later)
-			if line != "" {
-				lines = append(lines, line)
+			parts := strings.Split(withoutRepeatedEnd(line, later), "; ")
+			for i := range parts {
+				parts[i] = withoutRepeatedEnd(parts[i], later)
+			}
+			parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+			if len(parts) > 0 {
+				lines = append(lines, DropRepeatedCauses(strings.Join(parts, "; ")))
 			}
 		}
 		result[i], later = strings.Join(lines, "\n"), later+"\n"+phrase.OneLine(message)

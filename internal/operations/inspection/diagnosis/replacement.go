@@ -13,7 +13,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -56,8 +55,7 @@ func ContainerDeleted(machine clustertree.Object) bool {
 
 // endsWithMachine reports whether a new Machine solves the problem. Others, such as a missing image, would return.
 func endsWithMachine(condition metav1.Condition) bool {
-	return condition.Reason == "BootstrapFailed" || condition.Reason == containerDeletedReason ||
-		condition.Type == infrav1.BootstrapCompletedCondition && condition.Reason == infrav1.FailedReason
+	return condition.Reason == "BootstrapFailed" || condition.Reason == containerDeletedReason || bootstrapFailed(condition)
 }
 
 // replacementFor returns how the Machine of an object with this condition is replaced; nil if a user has to do it.
@@ -73,7 +71,7 @@ func replacementFor(tree clustertree.Tree, object clustertree.Object, condition 
 		return &Replacement{Machine: machine.Name}
 	}
 	healthCheck := responsibleHealthCheck(tree, machine)
-	if healthCheck == nil || !ownerReplaces(tree, machine) {
+	if _, refusal := RefusedRepair(tree, object); healthCheck == nil || refusal != nil || !ownerReplaces(tree, machine) {
 		return nil
 	}
 	r := &Replacement{Machine: machine.Name, HealthCheck: healthCheck.Name}

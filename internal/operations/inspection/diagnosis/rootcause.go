@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -46,7 +47,7 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
 		chain = a.withPreparation(a.withVolumes(start, a.withAddons(start, chain)))
 	}
-	return a.withFailedInstallation(a.current(start, chain))
+	return a.withOutcomes(start, a.withFailedInstallation(a.current(start, chain)))
 }
 
 func (a analysis) follow(start clustertree.Object) Chain {
@@ -153,7 +154,8 @@ func (a analysis) needsAction(object clustertree.Object) bool {
 	}
 	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
 		// Most problems do not prevent a deletion.
-		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition || p.Condition.Type == clusterv1.PausedCondition)
+		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition ||
+			p.Condition.Type == clusterv1.PausedCondition || len(object.Outcomes) > 0 && stopsController(p.Outcome, a.Now))
 	})
 }
 
@@ -196,11 +198,8 @@ func isMissingReference(condition metav1.Condition) bool {
 }
 
 // rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.
-// The event of a blocked object expires, so these are also the reasons for which providers and health checks report it.
 var rootReasons = append([]string{
 	machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason, maintenancev1.NoWindowReason,
-	"InvalidSpec", "InvalidEndpoint", "InvalidManagementID", "InvalidMachineNaming", "InvalidPreLoadImages", "InvalidStartupJitter", "ContainerPaused",
-	"ContainersNotFound", "NoBackend", "TooManyReplicas", "VersionMissing", clusterv1.TooManyUnhealthyReason, clusterv1.RemediationTemplateNotFoundReason,
 }, missingReferenceReasons...)
 
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
@@ -208,7 +207,7 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 	_, refusal := RefusedRepair(a.Tree, object)
 	ofCloud, _ := RefusalIn(object, condition.Message)
 	return Problem{
-		Object: object, Condition: condition,
+		Object: object, Condition: condition, Outcome: outcomeFor(a.Tree, object, condition),
 		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
 			hostNeedsAction(object, condition) || refusal != nil || lacksResource(object, condition) || ofCloud != "",
 		Replacement: replacementFor(a.Tree, object, condition),
@@ -258,10 +257,11 @@ func waitsForExtension(c metav1.Condition) bool {
 // failedWrite returns the condition that reports a webhook which does not answer, or explains why Machines lack the
 // objects that their owner creates.
 func failedWrite(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-	return findCondition(object.Conditions, func(c metav1.Condition) bool {
-		event := FailureEvent(a.Tree, object.GetUID(), c)
-		return event != nil && (event.Reason == clusterv1.WebhookUnavailableReason || slices.ContainsFunc(a.children(object), lacksObject))
-	})
+	failing := HeldBy(a.Tree, object, outcomes.Failing)
+	if failing.State == "" || failing.Reason != clusterv1.WebhookUnavailableReason && !slices.ContainsFunc(a.children(object), lacksObject) {
+		return nil
+	}
+	return cmp.Or(conditions.Find(object.Conditions, failing.Type), &failing.Condition)
 }
 
 func lacksObject(machine clustertree.Object) bool {

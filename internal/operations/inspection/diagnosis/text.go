@@ -12,17 +12,9 @@ import (
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// problemMessage returns the message of a problem, without the advice to replace a Machine that is replaced anyway.
-func problemMessage(p Problem) string {
-	if p.Replacement == nil {
-		return p.Condition.Message
-	}
-	return strings.Replace(p.Condition.Message, "; delete Machine "+p.Replacement.Machine+" to replace it", "", 1)
-}
-
 // ProblemSummary returns the first line of a problem, for progress.
 func ProblemSummary(p Problem) string {
-	text := DropRepeatedCauses(strings.TrimPrefix(phrase.FirstLine(problemMessage(p)), "* "))
+	text := DropRepeatedCauses(strings.TrimPrefix(phrase.FirstLine(p.Condition.Message), "* "))
 	if text == "" {
 		text = p.Condition.Reason
 	}
@@ -31,7 +23,7 @@ func ProblemSummary(p Problem) string {
 
 // ProblemDetails returns the reason and the whole message of a problem.
 func ProblemDetails(p Problem) string {
-	if message := strings.TrimSpace(problemMessage(p)); message != "" {
+	if message := strings.TrimSpace(p.Condition.Message); message != "" {
 		return fmt.Sprintf("%s %s: %s: %s", p.Kind, p.GetName(), p.Condition.Reason, message)
 	}
 	return fmt.Sprintf("%s %s: %s", p.Kind, p.GetName(), ConditionStatus(p.Condition))
@@ -39,8 +31,8 @@ func ProblemDetails(p Problem) string {
 
 // CauseText returns a root cause in one line.
 func CauseText(p Problem) string {
-	if message := phrase.OneLine(strings.TrimPrefix(problemMessage(p), "* ")); message != "" {
-		return p.String() + ": " + message
+	if message := phrase.OneLine(strings.TrimPrefix(p.Condition.Message, "* ")); message != "" {
+		return p.String() + ": " + DropRepeatedCauses(message)
 	}
 	return p.String() + ": " + ConditionStatus(p.Condition)
 }

@@ -30,7 +30,7 @@ func describe(options prometheus.GaugeOpts, labels []string) *prometheus.Desc {
 // scrapeBudget limits the work of a scrape. The remaining clusters keep their last findings until a later one.
 const scrapeBudget = 2 * time.Second
 
-// Collector reports findings to Prometheus. It examines a cluster again only after a change of one of its objects.
+// Collector reports findings to Prometheus. It examines a cluster again only after a change of one of its objects, or each minute while it has trouble.
 type Collector struct {
 	// List reads a cache.
 	List Lister
@@ -45,6 +45,8 @@ type Collector struct {
 type verdict struct {
 	version  uint64
 	findings []diagnosis.Finding
+	// expires is zero if time alone cannot change the findings.
+	expires time.Time
 }
 
 // Describe implements prometheus.Collector.
@@ -82,8 +84,11 @@ func (c *Collector) refresh() error {
 			continue
 		}
 		next[key] = cmp.Or(c.known[key], &verdict{})
-		if version := all.version(key); version != next[key].version && c.Now().Before(deadline) {
-			next[key] = &verdict{version, all.examineSafely(key)}
+		now, version := c.Now(), all.version(key)
+		outdated := version != next[key].version || !next[key].expires.IsZero() && now.After(next[key].expires)
+		if outdated && now.Before(deadline) {
+			next[key] = new(all.examineSafely(key, now))
+			next[key].version = version
 		}
 	}
 	c.known = next
@@ -91,15 +96,15 @@ func (c *Collector) refresh() error {
 }
 
 // examineSafely keeps the objects of one user from stopping the controllers, or the alerts of all others.
-func (all groups) examineSafely(key client.ObjectKey) (found []diagnosis.Finding) {
+func (all groups) examineSafely(key client.ObjectKey, now time.Time) (found verdict) {
 	var err error
 	defer func() {
 		if recover() != nil || err != nil {
 			cluster := clustertree.OfCluster(&clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: key.Name}})
 			unread := diagnosis.Problem{Object: cluster, Condition: conditions.False("Examined", clusterv1.InternalErrorReason, "")}
-			found = []diagnosis.Finding{{Problem: unread, Level: diagnosis.Warning}}
+			found.findings = []diagnosis.Finding{{Problem: unread, Level: diagnosis.Warning}}
 		}
 	}()
-	found, err = all.examine(key)
+	found, err = all.examine(key, now)
 	return found
 }

@@ -9,6 +9,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -173,10 +174,15 @@ func (all groups) tree(cluster client.ObjectKey) (clustertree.Tree, error) {
 	return tree, err
 }
 
-func (all groups) examine(cluster client.ObjectKey) ([]diagnosis.Finding, error) {
+func (all groups) examine(cluster client.ObjectKey, now time.Time) (found verdict, err error) {
 	tree, err := all.tree(cluster)
 	if err != nil {
-		return nil, err
+		return found, err
 	}
-	return diagnosis.Findings(tree, clustertree.OfCluster(tree.Cluster)), nil
+	tree.Now = now
+	found.findings = diagnosis.Findings(tree, clustertree.OfCluster(tree.Cluster))
+	if len(found.findings) > 0 || tree.HasOutcomes() {
+		found.expires = now.Add(time.Minute)
+	}
+	return found, nil
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -28,7 +27,7 @@ const manyMachines = 500
 
 // Read returns the findings of Clusters in a namespace, or in all if that is empty. It sends one request for each kind, and leaves out the
 // kinds that the user may not list.
-func Read(ctx context.Context, c client.Client, namespace string, clusters []client.Object) (map[client.ObjectKey][]diagnosis.Finding, error) {
+func Read(ctx context.Context, c client.Client, namespace string, clusters []client.Object, now time.Time) (map[client.ObjectKey][]diagnosis.Finding, error) {
 	first := &clusterv1.MachineList{}
 	if err := c.List(ctx, first, client.InNamespace(namespace), client.Limit(manyMachines)); err != nil && !apierrors.IsForbidden(err) {
 		return nil, fmt.Errorf("list Machines: %w", err)
@@ -56,7 +55,9 @@ func Read(ctx context.Context, c client.Client, namespace string, clusters []cli
 	found := map[client.ObjectKey][]diagnosis.Finding{}
 	for i := 0; i < len(clusters) && err == nil; i++ {
 		key := client.ObjectKeyFromObject(clusters[i])
-		found[key], err = all.examine(key)
+		var one verdict
+		one, err = all.examine(key, now)
+		found[key] = one.findings
 	}
 	return found, err
 }
@@ -73,19 +74,9 @@ func Summary(list []diagnosis.Finding, now time.Time) string {
 	if len(list) == 0 {
 		return ""
 	}
-	text := shorten(diagnosis.CauseText(list[0].Problem))
+	text := terminal.Truncate(diagnosis.CauseText(list[0].Problem), 200)
 	if len(list) > 1 {
 		text += " (and " + phrase.Plural(len(list)-1, "other finding") + ")"
 	}
 	return text
-}
-
-// shorten keeps the beginning of the cause, which a blocked operation states after its own details.
-func shorten(text string) string {
-	const blocked, longest = " is blocked: ", 200
-	if operation, cause, found := strings.Cut(text, blocked); found && len(text) > longest {
-		operation, _, _ = strings.Cut(operation, " (")
-		text = operation + blocked + cause
-	}
-	return terminal.Truncate(text, longest)
 }

@@ -12,6 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
 
@@ -31,6 +34,9 @@ var alerting = map[diagnosis.Level][]string{
 		"KubeadmControlPlane/demo AddonsUpToDate False AddonImagesNotDelivered", "HelmReleaseProxy/shop Ready False HelmInstallOrUpgradeFailed",
 		"ClusterResourceSet/network ResourcesApplied False InvalidManifest", "Cluster/demo VolumeTasksProgressing False VolumeTaskBlocked",
 		"Cluster/demo SettingsApplied False SettingsRefused", "Cluster/demo ProgramsAvailable False BuildFailed",
+		"MachineHealthCheck/demo machinehealthcheck.slipway.dev/Blocked True RemediationRestricted",
+		"Cluster/demo future.slipway.dev/Blocked True NoTableKnowsThis", "HostMachine/a future.slipway.dev/Blocked.Secret.key True NoTableKnowsThis",
+		"KubeadmControlPlane/demo future.slipway.dev/Blocked True NoTableKnowsThis", "Machine/a future.slipway.dev/Failing True ActionFailed",
 	},
 	diagnosis.Stalled: {
 		"Cluster/demo Available False NotAvailable", "Cluster/demo RollingOut True RollingOut", "Cluster/demo Remediating True Remediating",
@@ -41,7 +47,7 @@ var alerting = map[diagnosis.Level][]string{
 	diagnosis.Warning: {
 		"HostMachine/a HostHealthy False ChecksFailed", "HostMachine/a BundleAvailable False BundleNotAvailable",
 		"KubeadmControlPlane/demo EtcdSpaceLow True EtcdFull", "KubeadmControlPlane/demo CertificatesExpiring True CertificatesExpiring",
-		"KubeadmControlPlane/demo EtcdClusterHealthy False NotHealthy", "MachineHealthCheck/demo RemediationAllowed False TooManyUnhealthy",
+		"KubeadmControlPlane/demo EtcdClusterHealthy False NotHealthy",
 		"Cluster/demo EtcdSnapshotCurrent False SnapshotFailed", "Cluster/demo FieldsIgnored True FieldsIgnored",
 		"KubeadmControlPlane/demo ControlPlaneComponentsHealthy False NotHealthy", "Cluster/demo VolumeBackupsCurrent False VolumeBackupFailed",
 	},
@@ -59,6 +65,7 @@ var withoutAlert = map[string]string{
 	"SlipwayDeletionSlow and SlipwayMachineNotReady report it":                     "Deleting",
 	"HostHealthy reports a Host in use, and a spare may be off on purpose":         "Reachable Reinstalled",
 	"a class, a policy or an extension alerts through the clusters that it blocks": "Valid VariablesReady RefVersionsUpToDate Discovered Patched",
+	"it is False in each start; its controller is blocked when a repair is due":    "RemediationAllowed",
 	"their Cluster reports on VolumeTasks":                                         "Succeeded PodsStopped",
 	"they show a choice of the user":                                               "Open SafeDefaults NodeKubeadmLabelsAndTaintsSet",
 }
@@ -74,7 +81,9 @@ func TestConditionsReachAllViews(t *testing.T) {
 func TestEachConditionHasAlertOrReason(t *testing.T) {
 	covered, declared := strings.Fields(strings.Join(slices.Collect(maps.Values(withoutAlert)), " ")), map[string]bool{}
 	for _, change := range slices.Concat(slices.Collect(maps.Values(alerting))...) {
-		covered = append(covered, strings.Fields(change)[1])
+		if conditionType := strings.Fields(change)[1]; !outcomes.Is(metav1.Condition{Type: conditionType}) {
+			covered = append(covered, conditionType)
+		}
 	}
 	constant := regexp.MustCompile(`Condition += "(\w+)"`)
 	for _, folder := range []string{"api", "internal"} {

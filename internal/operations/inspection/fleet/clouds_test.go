@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // apiError has the form of the AWS SDK.
@@ -31,7 +32,7 @@ func cloudViews(t *testing.T, changes ...string) *views {
 }
 
 // expectRefusal checks all views, and the problems that end slipway create cluster --wait.
-func (v *views) expectRefusal(want diagnosis.Refusal, words, next string) {
+func (v *views) expectRefusal(want foreign.Refusal, words, next string) {
 	v.Helper()
 	why := v.why()
 	tree, _ := v.fleet.Tree(v.key)
@@ -57,21 +58,21 @@ func TestRefusalsOfCloudsReachAllViews(t *testing.T) {
 	)
 	for _, test := range []struct {
 		other, condition, words string
-		want                    diagnosis.Refusal
+		want                    foreign.Refusal
 		next                    string
 	}{
-		{counter, network + "failed to describe VPC resources by name: " + apiError("DescribeVpcs", ""), wrongKey, diagnosis.BadCredentials, upgrade},
-		{counter, network, "get identity: get credentials: failed to refresh cached credentials, no EC2 IMDS role found", diagnosis.BadCredentials, upgrade},
-		{counter, network, "AADSTS7000222: The provided client secret keys are expired", diagnosis.BadCredentials, upgrade},
-		{counter, network + apiError("CreateVpc", "UnauthorizedOperation: "), noRequest, diagnosis.NoRights, "grant the right"},
-		{counter, network + apiError("CreateVpc", ""), "VpcLimitExceeded: The maximum number", diagnosis.OverQuota, "raise the quota"},
-		{ready, "AWSCluster/demo S3BucketReady False S3BucketCreationFailed ", "AccessDenied: Access Denied", diagnosis.NoRights, upgrade},
-		{ready, "AWSMachine/a InstanceReady Unknown InstanceNotFound " + apiError("DescribeInstances", ""), "RequestExpired", diagnosis.BadCredentials, upgrade},
-		{ready, instance + "failed to find ami: ", `found no AMIs with name "capa-ami-ubuntu-24.04-?1.99.0-*"`, diagnosis.NoImage, editGroup},
-		{ready, instance + apiError("RunInstances", "AuthFailure: "), "Not authorized for images: [ami-1]", diagnosis.NoImage, editGroup},
-		{ready, instance + apiError("RunInstances", ""), "VcpuLimitExceeded: You have requested more", diagnosis.OverQuota, editGroup},
-		{ready, instance + "OperationNotAllowed: ", "exceeding approved Total Regional Cores quota", diagnosis.OverQuota, editGroup},
-		{ready, instance + apiError("RunInstances", ""), "InsufficientInstanceCapacity: We currently", diagnosis.NoCapacity, "another failure domain"},
+		{counter, network + "failed to describe VPC resources by name: " + apiError("DescribeVpcs", ""), wrongKey, foreign.BadCredentials, upgrade},
+		{counter, network, "get identity: get credentials: failed to refresh cached credentials, no EC2 IMDS role found", foreign.BadCredentials, upgrade},
+		{counter, network, "AADSTS7000222: The provided client secret keys are expired", foreign.BadCredentials, upgrade},
+		{counter, network + apiError("CreateVpc", "UnauthorizedOperation: "), noRequest, foreign.NoRights, "grant the right"},
+		{counter, network + apiError("CreateVpc", ""), "VpcLimitExceeded: The maximum number", foreign.OverQuota, "raise the quota"},
+		{ready, "AWSCluster/demo S3BucketReady False S3BucketCreationFailed ", "AccessDenied: Access Denied", foreign.NoRights, upgrade},
+		{ready, "AWSMachine/a InstanceReady Unknown InstanceNotFound " + apiError("DescribeInstances", ""), "RequestExpired", foreign.BadCredentials, upgrade},
+		{ready, instance + "failed to find ami: ", `found no AMIs with name "capa-ami-ubuntu-24.04-?1.99.0-*"`, foreign.NoImage, editGroup},
+		{ready, instance + apiError("RunInstances", "AuthFailure: "), "Not authorized for images: [ami-1]", foreign.NoImage, editGroup},
+		{ready, instance + apiError("RunInstances", ""), "VcpuLimitExceeded: You have requested more", foreign.OverQuota, editGroup},
+		{ready, instance + "OperationNotAllowed: ", "exceeding approved Total Regional Cores quota", foreign.OverQuota, editGroup},
+		{ready, instance + apiError("RunInstances", ""), "InsufficientInstanceCapacity: We currently", foreign.NoCapacity, "another failure domain"},
 	} {
 		t.Run(test.words, func(t *testing.T) {
 			v := cloudViews(t, test.other, test.condition+test.words)
@@ -97,7 +98,7 @@ func TestTerminalRefusalNeedsNewMachine(t *testing.T) {
 	v.edit("AWSMachine/a", func(o *unstructured.Unstructured) {
 		_ = unstructured.SetNestedField(o.Object, "QuotaExceeded for cores", "status", "failureMessage")
 	})
-	v.expectRefusal(diagnosis.OverQuota, "QuotaExceeded for cores", "kubectl delete machine")
+	v.expectRefusal(foreign.OverQuota, "QuotaExceeded for cores", "kubectl delete machine")
 }
 
 func TestViewsPrintNoCredentialOfCloud(t *testing.T) {
@@ -135,7 +136,7 @@ func TestProviderWithoutConditions(t *testing.T) {
 		t.Errorf("with the log: %+v", why)
 	}
 	v.warn("11:59")
-	v.expectRefusal(diagnosis.BadCredentials, "Operation DescribeVpcs failed", "provider upgrade")
+	v.expectRefusal(foreign.BadCredentials, "Operation DescribeVpcs failed", "provider upgrade")
 }
 
 func TestDeletionNamesOnlyCredentials(t *testing.T) {
@@ -151,7 +152,7 @@ func TestDeletionNamesOnlyCredentials(t *testing.T) {
 		t.Errorf("after a quota: %+v", why)
 	}
 	v.warn("12:00")
-	if why := explain(); !why.NeedsAction || !strings.Contains(why.RootCause, string(diagnosis.BadCredentials)) {
+	if why := explain(); !why.NeedsAction || !strings.Contains(why.RootCause, string(foreign.BadCredentials)) {
 		t.Errorf("after an event: %+v", why)
 	}
 }

@@ -119,6 +119,7 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 		c.Why = Why{Object: clusterv1.ClusterKind + "/" + key.Name, Cause: c.Summary.Cause, NeedsAction: err != nil}
 		return c
 	}
+	tree.Now = f.Now()
 	if endpoint := tree.Cluster.Spec.ControlPlaneEndpoint; endpoint.IsValid() {
 		c.Endpoint = net.JoinHostPort(endpoint.Host, strconv.Itoa(int(endpoint.Port)))
 	}

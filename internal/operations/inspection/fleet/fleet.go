@@ -94,7 +94,7 @@ func (f *Fleet) Run(ctx context.Context) {
 		case <-ctx.Done():
 		case <-f.work:
 		case <-aging:
-			f.update(func() { f.recheck(func(s Summary) bool { return s.State != Ready }) })
+			f.update(func() { f.recheck(func(s Summary) bool { return s.State != Ready || s.heldUp }) })
 		}
 	}
 }

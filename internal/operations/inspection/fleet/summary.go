@@ -3,7 +3,6 @@
 package fleet
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -51,7 +50,7 @@ const (
 )
 
 // patience is the time after which the creation or deletion of a cluster or machine needs attention.
-const patience = 30 * time.Minute
+const patience = diagnosis.Patience
 
 // Summary is a cluster in one line.
 type Summary struct {
@@ -74,16 +73,19 @@ type Summary struct {
 	// revision and doneRevision are as in the annotations of package topology.
 	revision, doneRevision string
 	available              bool
+	// heldUp is true while time alone can change the verdict.
+	heldUp bool
 }
 
 // summarize gives no cause for a tree that is not complete.
 func summarize(tree clustertree.Tree, complete bool, lives []Life, now time.Time) Summary {
 	cluster := tree.Cluster
+	tree.Now = now
 	s := Summary{
 		Namespace: cluster.Namespace, Name: cluster.Name, Created: lifecycle.Created(cluster).Time,
 		Infrastructure: strings.TrimSuffix(cluster.Spec.InfrastructureRef.Kind, clusterv1.ClusterKind),
 		revision:       cluster.Annotations[topology.RevisionAnnotation], doneRevision: cluster.Annotations[topology.DoneRevisionAnnotation],
-		available: isTrue(cluster.Status.Conditions, clusterv1.AvailableCondition),
+		available: isTrue(cluster.Status.Conditions, clusterv1.AvailableCondition), heldUp: tree.HasOutcomes(),
 	}
 	for _, key := range slices.Sorted(maps.Keys(cluster.Labels)) {
 		if key != clusterv1.ClusterNameLabel && key != clusterv1.ClusterTopologyOwnedLabel {
@@ -142,7 +144,7 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives [
 	switch {
 	case ptr.Deref(cluster.Spec.Paused, false), isTrue(list, clusterv1.PausedCondition): // the condition follows a second later
 		return Paused, Neutral
-	case e.NeedsAction:
+	case e.NeedsAction && !e.Overdue:
 		return Blocked, Bad
 	case cluster.DeletionTimestamp != nil && now.Sub(cluster.DeletionTimestamp.Time) > patience:
 		return Deleting, Warn
@@ -156,7 +158,7 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives [
 		return Degraded, Warn
 	case e.AwaitsWindow():
 		return Waiting, Neutral
-	case isStalled(e, lives, now):
+	case e.Overdue:
 		return Stalled, Warn
 	case !e.Ready && len(s.Versions) > 1:
 		return Upgrading, Busy
@@ -176,15 +178,6 @@ func onlyGrows(list []metav1.Condition, lives []Life) bool {
 	}
 	return isTrue(list, clusterv1.RemoteConnectionProbeCondition) && isTrue(list, clusterv1.InfrastructureReadyCondition) &&
 		(isTrue(list, clusterv1.ControlPlaneAvailableCondition) || has(Good) && has(Busy))
-}
-
-// isStalled also finds a blocked cluster after the event that reported it has expired.
-func isStalled(e remedy.Explanation, lives []Life, now time.Time) bool {
-	if len(e.Chain) == 0 || slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Busy || now.Sub(cmp.Or(l.Gone, l.updated, l.Created)) < patience }) {
-		return false
-	}
-	since := e.Chain[len(e.Chain)-1].Condition.LastTransitionTime
-	return !since.IsZero() && now.Sub(since.Time) > patience
 }
 
 // neverAvailable compares the times of conditions, because no field records that a cluster has been available. The condition also

@@ -119,12 +119,13 @@ func (v *views) List(ctx context.Context, list client.ObjectList, _ ...client.Li
 
 func (v *views) why() remedy.Explanation {
 	tree, _ := v.fleet.newTree(v.fleet.objects.ofCluster(v.key), v.key.Name)
+	tree.Now = v.fleet.Now()
 	return remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
 }
 
 func (v *views) listed() string {
 	clusters, _ := v.cached(v.Context(), clusterKind)
-	found, err := findings.Read(v.Context(), v, "", clusters)
+	found, err := findings.Read(v.Context(), v, "", clusters, v.fleet.Now())
 	if err != nil {
 		v.Fatal(err)
 	}

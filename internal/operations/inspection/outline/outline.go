@@ -163,11 +163,18 @@ func (o Options) newRow(role string, object clustertree.Object, summary string) 
 	} else if changing := diagnosis.ChangingCondition(object.Conditions); changing != nil && row.Condition != nil && row.Condition.Status == metav1.ConditionTrue {
 		row.Condition = changing
 	}
+	if blocked := diagnosis.BlockOf(object); blocked != nil {
+		row.mark("blocked")
+		row.Condition = blocked
+	}
 	if _, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]; paused {
 		row.mark("paused")
 	}
 	if o.showsAllConditions(object.Kind, object.GetName()) {
-		row.Conditions = object.Conditions
+		row.Conditions = slices.Clone(object.Conditions)
+		for _, outcome := range object.Outcomes {
+			row.Conditions = append(row.Conditions, outcome.Condition)
+		}
 	}
 	return row
 }
@@ -321,7 +328,8 @@ func (o Options) machineRows(tree clustertree.Tree, list []clusterv1.Machine) []
 
 // canGroup reports whether two Machines have the same state.
 func canGroup(a, b clusterv1.Machine) bool {
-	if machines.Deleting(&a) != machines.Deleting(&b) || inplace.RecordOf(&a).Step != inplace.RecordOf(&b).Step {
+	blocked := diagnosis.BlockOf(clustertree.OfMachine(a)) != nil || diagnosis.BlockOf(clustertree.OfMachine(b)) != nil
+	if blocked || machines.Deleting(&a) != machines.Deleting(&b) || inplace.RecordOf(&a).Step != inplace.RecordOf(&b).Step {
 		return false
 	}
 	for _, conditionType := range []string{clusterv1.ReadyCondition, clusterv1.AvailableCondition, clusterv1.UpToDateCondition, clusterv1.DeletingCondition} {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/settings"
@@ -94,16 +95,17 @@ var advisersByKind = map[string]adviser{
 	hostsv1.HostClusterKind:                 Advisor.forEndpoint,
 }
 
-// advisersByEvent handle the reasons of blocked objects in the events of their controllers.
-var advisersByEvent = map[string]adviser{
-	"TemplateNotAvailable": Advisor.forMissingReference,
-	"InvalidConfiguration": Advisor.forBootstrapConfig,
-	"InvalidSpec":          Advisor.forWrongField, "InvalidTemplate": Advisor.forWrongField, "InvalidMachineNaming": Advisor.forWrongField,
+// advisersByOutcome handle the reasons of blocked controllers. Other reasons need action too, and have their remedy in the message.
+var advisersByOutcome = map[string]adviser{
+	"TemplateNotAvailable": Advisor.forMissingReference, "InvalidConfiguration": Advisor.forBootstrapConfig, "InvalidEndpoint": Advisor.forEndpoint,
+	"KubeadmVersionSkew": Advisor.forKubeadmSkew, "RemediationRestricted": Advisor.forHealthCheck, clusterv1.WebhookUnavailableReason: Advisor.forProvider,
+
+	"InvalidSpec": Advisor.forWrongField, "InvalidTemplate": Advisor.forWrongField, "InvalidMachineNaming": Advisor.forWrongField,
 	"InvalidStrategy": Advisor.forWrongField, "InvalidVersion": Advisor.forWrongField, "InvalidStartupJitter": Advisor.forWrongField,
-	"InvalidEndpoint": Advisor.forEndpoint, "EndpointDiffers": Advisor.forWrongField, "SelectorChanged": Advisor.forWrongField,
-	"KubernetesVersionSkew": Advisor.forWrongField, "KubeadmVersionSkew": Advisor.forKubeadmSkew, "VersionDowngrade": Advisor.forWrongField,
-	"NetworkDiffers": Advisor.forWrongField,
-	"VersionSkipped": Advisor.forWrongField, "SurgeNeeded": Advisor.forWrongField, "TooManyReplicas": Advisor.forWrongField,
+	"EndpointDiffers": Advisor.forWrongField, "SelectorChanged": Advisor.forWrongField, "KubernetesVersionSkew": Advisor.forWrongField,
+	"VersionDowngrade": Advisor.forWrongField, "NetworkDiffers": Advisor.forWrongField, "VersionSkipped": Advisor.forWrongField,
+	"SurgeNeeded": Advisor.forWrongField, "TooManyReplicas": Advisor.forWrongField,
+
 	"CertificateMissing": Advisor.forSecret, "InvalidCertificate": Advisor.forSecret, "KubeconfigMissing": Advisor.forSecret,
 	"InvalidKubeconfig": Advisor.forSecret, "KubeconfigNotRenewable": Advisor.forSecret,
 }
@@ -151,7 +153,7 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	case cause.Condition.Type == hosts.BundleCondition:
 		return a.forHostMachine(cause)
 	}
-	return a.withBackups(cause, a.guarded(a.withLastResort(cause, a.candidates(cause))))
+	return a.withBackups(cause, a.guarded(lossesLast(a.withLastResort(cause, a.candidates(cause)))))
 }
 
 func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
@@ -201,10 +203,8 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("correct spec.topology in the cluster's file and apply it, or edit the Cluster:"), a.edit(cause.Object)}
 	}
 	var steps []Suggestion
-	if event := diagnosis.BlockedEvent(a.Tree, cause.GetUID(), cause.Condition); event != nil && advisersByEvent[event.Reason] != nil {
-		steps = advisersByEvent[event.Reason](a, cause) // more specific than the condition
-	} else if event := diagnosis.FailureEvent(a.Tree, cause.GetUID(), cause.Condition); event != nil && event.Reason == clusterv1.WebhookUnavailableReason {
-		steps = a.forProvider(cause)
+	if known := advisersByOutcome[cause.Outcome.Reason]; known != nil {
+		steps = known(a, cause) // more specific than the condition
 	} else if known := advisersByReason[cause.Condition.Reason]; known != nil {
 		steps = known(a, cause)
 	} else if cause.GetDeletionTimestamp() != nil {
@@ -335,6 +335,9 @@ var healthCheckAdvice = map[string]string{
 }
 
 func (a Advisor) forHealthCheck(cause diagnosis.Problem) []Suggestion {
+	if allowed := conditions.Find(cause.Conditions, clusterv1.RemediationAllowedCondition); allowed != nil && healthCheckAdvice[allowed.Reason] != "" {
+		cause.Condition = *allowed
+	}
 	if text := healthCheckAdvice[cause.Condition.Reason]; text != "" {
 		return []Suggestion{advice(text), a.edit(cause.Object)}
 	}

@@ -19,24 +19,25 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // forOtherProvider returns nil unless the cloud refuses a request, or the provider reports nothing.
 func (a Advisor) forOtherProvider(cause diagnosis.Problem) (steps []Suggestion) {
 	const retries = "the provider tries again, after pauses that grow to several minutes"
 	switch refusal, _ := diagnosis.RefusalIn(cause.Object, cause.Condition.Message); refusal {
-	case diagnosis.BadCredentials:
+	case foreign.BadCredentials:
 		steps = a.newCredentials("export the provider's variables with valid credentials, and apply them:")
-	case diagnosis.NoRights:
+	case foreign.NoRights:
 		steps = append([]Suggestion{advice("grant the right in the cloud; " + retries)},
 			a.newCredentials("or export the provider's variables with other credentials, and apply them:")...)
-	case diagnosis.NoImage:
+	case foreign.NoImage:
 		steps = a.editGroup(cause, "choose a Kubernetes version that has an image, the same for the control plane and the workers; "+
 			"or copy the machine template under a new name, name an image in it, and refer to the copy")
-	case diagnosis.OverQuota:
+	case foreign.OverQuota:
 		steps = append([]Suggestion{advice("raise the quota or free resources in the cloud; " + retries)},
 			a.editGroup(cause, "or ask for fewer machines, or refer to a new machine template with a smaller type")...)
-	case diagnosis.NoCapacity:
+	case foreign.NoCapacity:
 		steps = append([]Suggestion{advice("wait; " + retries)},
 			a.editGroup(cause, "or choose another failure domain, or refer to a new machine template with another type")...)
 	default:

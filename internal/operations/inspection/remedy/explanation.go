@@ -5,11 +5,8 @@ package remedy
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
@@ -33,6 +30,8 @@ type Explanation struct {
 	RootCause string           `json:"rootCause,omitempty"`
 	// NeedsAction is true if the root cause remains until a user acts.
 	NeedsAction bool `json:"needsAction"`
+	// Overdue is true if that is so only because the root cause has lasted far longer than usual.
+	Overdue bool `json:"overdue,omitempty"`
 	// Replacement explains how the Machine is replaced, if that solves the problem without a user.
 	Replacement string       `json:"replacement,omitempty"`
 	Next        []Suggestion `json:"next,omitempty"`
@@ -65,11 +64,7 @@ func (e Explanation) Messages() []string {
 	for i, link := range e.Chain {
 		messages[i] = link.Condition.Message
 	}
-	messages = diagnosis.StateOnce(messages, e.RootCause)
-	if e.Replacement != "" { // the root cause is this message without its needless advice
-		messages[len(messages)-1] = ""
-	}
-	return messages
+	return diagnosis.StateOnce(messages, e.RootCause)
 }
 
 type explainedCause struct {
@@ -124,8 +119,7 @@ func (a Advisor) forWarning(found diagnosis.Finding) []Suggestion {
 		return nil
 	}
 	steps := a.Suggest(found.Problem)
-	if at := slices.IndexFunc(steps, func(s Suggestion) bool { return s.Command && EffectOf(s.Text) == LosesData }); at >= 0 &&
-		found.Condition.Reason != storagev1.FolderMissingReason {
+	if at := slices.IndexFunc(steps, Suggestion.losesData); at >= 0 && found.Condition.Reason != storagev1.FolderMissingReason {
 		steps = withoutIntroduction(steps[:at])
 	}
 	return steps
@@ -141,7 +135,7 @@ func (a Advisor) Explain(start clustertree.Object) Explanation {
 	e := Explanation{Object: start.String(), Ready: true, NoStatus: diagnosis.HasNoStatus(start), AlsoNotReady: chain.AlsoNotReady}
 	if worst := diagnosis.WorstChild(a.Tree, chain); worst != nil {
 		child := new(a.Explain(*worst))
-		e.Child, e.Ready = child, false
+		e.Child, e.Ready, e.NeedsAction = child, false, child.NeedsAction
 		e.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(other string) bool {
 			return other == child.Object || slices.Contains(child.AlsoNotReady, other)
 		})
@@ -153,8 +147,10 @@ func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 	cause := chain.Problems[len(chain.Problems)-1]
 	e := Explanation{
 		Object: start.String(), RootCause: diagnosis.CauseText(cause), Next: a.Suggest(cause), AlsoNotReady: chain.AlsoNotReady,
-		// Controllers do not create missing objects, whatever the conditions report.
-		NeedsAction: cause.NeedsAction || a.missingReference(cause.Object) != nil,
+		NeedsAction: cause.NeedsAction, Overdue: cause.Overdue,
+	}
+	if cause.Overdue {
+		e.Notes = append(e.Notes, "This has lasted far longer than usual, without progress.")
 	}
 	if cause.Replacement != nil {
 		e.Replacement = cause.Replacement.String()
@@ -162,7 +158,6 @@ func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 	for _, problem := range chain.Problems {
 		e.Chain = append(e.Chain, explainedCause{Object: problem.String(), Condition: problem.Condition})
 	}
-	e.stateConnectionOnce(cause)
 	e.ordinaryUntil, e.proceeds = diagnosis.OrdinaryUntil(a.Tree, cause), cause.Proceeds()
 	if blocking := a.blockedCluster(cause); blocking != "" {
 		e.NeedsAction, e.Notes = true, append(e.Notes, blocking)
@@ -195,32 +190,4 @@ func (a Advisor) blockedCluster(cause diagnosis.Problem) string {
 		}
 	}
 	return ""
-}
-
-// SilentBlock returns the kind of the root cause if that seems to need no action, although it is no normal step; otherwise it is empty.
-// The events by which controllers report blocked objects expire after an hour.
-func (e Explanation) SilentBlock(now time.Time) (kind string) {
-	if e.Child != nil {
-		return e.Child.SilentBlock(now)
-	}
-	if len(e.Chain) == 0 || e.NeedsAction {
-		return ""
-	}
-	isNormalStep := e.InProgress(now) || e.AwaitsWindow() || e.Replacement != ""
-	if isNormalStep {
-		return ""
-	}
-	kind, _, _ = strings.Cut(e.Chain[len(e.Chain)-1].Object, "/")
-	return kind
-}
-
-// WithBlock returns the Advisor with the event by which a controller reports a blocked object, which is given as "Kind namespace/name".
-func (a Advisor) WithBlock(name, reason, message string) Advisor {
-	for _, object := range a.Tree.Objects() {
-		if name == object.Kind+" "+object.GetNamespace()+"/"+object.GetName() {
-			event := eventsv1.Event{Regarding: corev1.ObjectReference{UID: object.GetUID()}, Reason: reason, Note: message}
-			a.Tree.BlockedEvents = append(slices.Clip(a.Tree.BlockedEvents), event)
-		}
-	}
-	return a
 }

@@ -47,6 +47,26 @@ func withoutIntroduction(steps []Suggestion) []Suggestion {
 	return steps
 }
 
+// lossesLast moves the commands that keep all data, with their introductions, before the first one that loses some.
+func lossesLast(steps []Suggestion) []Suggestion {
+	at := slices.IndexFunc(steps, Suggestion.losesData)
+	if at < 0 {
+		return steps
+	}
+	first := slices.Clone(withoutIntroduction(steps[:at]))
+	var last []Suggestion
+	for _, step := range steps[len(first):] {
+		last = append(last, step)
+		if effect := EffectOf(step.Text); step.Command && (effect == Looks || effect == Cures) {
+			start := len(withoutIntroduction(last[:len(last)-1]))
+			first, last = append(first, last[start:]...), last[:start]
+		}
+	}
+	return append(first, last...)
+}
+
+func (s Suggestion) losesData() bool { return s.Command && EffectOf(s.Text) == LosesData }
+
 func (a Advisor) guardDeletion(machine *clusterv1.Machine, deletion Suggestion) (steps []Suggestion, refusal string) {
 	if machines.Deleting(machine) {
 		return nil, "Machine " + machine.Name + " is being deleted already"

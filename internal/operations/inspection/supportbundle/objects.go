@@ -88,6 +88,7 @@ func (c *collector) addExplanations(ctx context.Context) {
 		if c.miss(name, err) || tree.Cluster == nil {
 			continue
 		}
+		tree.Now = time.Now()
 		advisor := remedy.Advisor{Tree: tree, ManagementID: c.Server.ID, ReadTemplate: clustertree.NewTemplateReader(ctx, c.Server.Client, key.Namespace)}
 		explanation := advisor.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
 		// The format wraps these messages, after which a value is not found any more.
