@@ -128,7 +128,7 @@ func (p *prober) receive(packet []byte, from netip.Addr, throughTunnel bool) {
 		before := way.tunneled()
 		way.receive(probe, throughTunnel)
 		p.signal(way.tunneled() != before)
-		if message&probeAnswer == 0 {
+		if probe&probeAnswer == 0 {
 			p.send(way, probeAnswer, throughTunnel)
 		}
 	}
