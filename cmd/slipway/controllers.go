@@ -167,7 +167,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 	withCore, withDocker := !options.Disabled.Has(cli.PartCore), !options.Disabled.Has(cli.PartDocker)
 	if withCore {
 		enabled = append(coreControllers(), register(kubeletcertificates.Controller()), register(clusteraddons.Controller())) // simulated clusters have no kubelets
-		enabled = append(enabled, register(dnsspread.Controller()))
+		enabled = append(enabled, register(dnsspread.Controller()), register(cluster.SecretsController()))
 	}
 	if withCore && !options.Disabled.Has(partSettings) {
 		enabled = append(enabled, settingsControllers(false)...)

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -37,6 +38,9 @@ func KubeconfigNotFound(cluster *clusterv1.Cluster, secret client.ObjectKey) err
 	switch {
 	case cluster.DeletionTimestamp != nil:
 		return fmt.Errorf("Cluster %s/%s is being deleted and has no kubeconfig any longer", cluster.Namespace, name)
+	case ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
+		return fmt.Errorf("Cluster %s/%s has lost its kubeconfig (Secret %s does not exist any more); if it is not back within a minute, see: slipway why %s%s",
+			cluster.Namespace, name, secret, shell.Quote(name), namespace)
 	case !cluster.Spec.ControlPlaneEndpoint.IsValid():
 		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet, because its infrastructure is not provisioned; see its progress with: slipway describe cluster %s%s",
 			cluster.Namespace, name, shell.Quote(name), namespace)

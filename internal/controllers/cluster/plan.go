@@ -101,7 +101,7 @@ func checkOwnership(s state) (decided plan.Decision, ok bool) {
 	for _, referenced := range []ReferencedObject{s.Infrastructure, s.ControlPlane} {
 		if other := referenced.OwnedBy; other != "" {
 			return plan.Block("NameTaken", fmt.Sprintf("%s %s belongs to Cluster %s; correct the reference in Cluster %s, or delete Cluster %s first",
-				referenced.Object.GetKind(), referenced.Object.GetName(), other, s.Cluster.Name, other)), false
+				referenced.Object.GetKind(), referenced.Object.GetName(), other, s.Cluster.Name, other)).For(referenced.Object.GetKind(), referenced.Object.GetName()), false
 		}
 	}
 	return decided, true
@@ -168,11 +168,18 @@ func progress(s state) plan.Decision {
 // checkExists waits for a referenced object, and blocks if it was used already and then deleted.
 func checkExists(ref clusterv1.ContractVersionedObjectReference, referenced ReferencedObject, wasUsed bool) (decided plan.Decision, ok bool) {
 	switch {
-	case !ref.IsDefined() || referenced.Object != nil:
+	case !ref.IsDefined():
+		return decided, true
+	case referenced.Object != nil && referenced.Object.GetDeletionTimestamp() != nil && wasUsed:
+		return plan.Block(clusterv1.ObjectDeletedReason, fmt.Sprintf("%s %s is being deleted, although the Cluster is not; to keep the cluster, "+
+			"pause it with spec.paused and restore the object from a backup of the management cluster, or else delete the Cluster", ref.Kind, ref.Name)).
+			For(ref.Kind, ref.Name), false
+	case referenced.Object != nil:
 		return decided, true
 	case wasUsed:
-		return plan.Block(clusterv1.ObjectDeletedReason, fmt.Sprintf("%s %s has been deleted; restore it, or delete the Cluster", ref.Kind, ref.Name)), false
+		return plan.Block(clusterv1.ObjectDeletedReason, fmt.Sprintf("%s %s has been deleted; restore it, or delete the Cluster", ref.Kind, ref.Name)).
+			For(ref.Kind, ref.Name), false
 	default:
-		return plan.Wait(clusterv1.ObjectDoesNotExistReason, fmt.Sprintf("%s %s does not exist yet", ref.Kind, ref.Name)), false
+		return plan.Wait(clusterv1.ObjectDoesNotExistReason, fmt.Sprintf("%s %s does not exist yet", ref.Kind, ref.Name)).For(ref.Kind, ref.Name), false
 	}
 }

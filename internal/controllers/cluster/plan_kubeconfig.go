@@ -47,7 +47,12 @@ func checkKubeconfig(s state) (decided plan.Decision, ok bool) {
 	case observed.StaleOwner != "":
 		decided = plan.Wait("WaitingForOldSecrets", observed.StaleOwner+" and is deleted with that owner; delete the owner if it still exists")
 	case observed.Problem != "":
-		decided = plan.Block("KubeconfigMissing", fmt.Sprintf("cannot create the kubeconfig: %s; correct that, %s", observed.Problem, alternative))
+		decided = plan.Block("KubeconfigMissing", fmt.Sprintf("cannot create the kubeconfig: %s; correct that, %s", observed.Problem, alternative)).
+			For(secretKind.Kind, credentials.SecretName(s.Cluster.Name, credentials.ClusterCA))
+	case observed.NoCA && s.controlPlaneInitialized:
+		ca := credentials.SecretName(s.Cluster.Name, credentials.ClusterCA)
+		decided = plan.Block("KubeconfigMissing", fmt.Sprintf("cannot create the kubeconfig without Secret %s/%s; restore that, %s", s.Cluster.Namespace, ca, alternative)).
+			For(secretKind.Kind, ca)
 	case observed.NoCA:
 		decided = plan.Wait("WaitingForKubeconfig", fmt.Sprintf("waiting for Secret %s/%s to sign the kubeconfig; create it, %s",
 			s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, credentials.ClusterCA), alternative))

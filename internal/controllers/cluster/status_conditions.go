@@ -115,12 +115,16 @@ func mirroredCondition(conditionType string, referenced ReferencedObject, source
 	if fallback {
 		return conditions.True(conditionType, yes, "")
 	}
-	return conditions.False(conditionType, no, fmt.Sprintf("%s %s is not provisioned yet", referenced.Object.GetKind(), referenced.Object.GetName()))
+	object := referenced.Object
+	return conditions.False(conditionType, no, fmt.Sprintf("%s %s %s", object.GetKind(), object.GetName(), lifecycle.NotProvisioned(object.GetDeletionTimestamp() != nil)))
 }
 
 func controlPlaneInitializedCondition(s state) metav1.Condition {
 	if s.controlPlaneInitialized {
 		return conditions.True(clusterv1.ControlPlaneInitializedCondition, clusterv1.InitializedReason, "")
+	}
+	if s.deleting {
+		return conditions.False(clusterv1.ControlPlaneInitializedCondition, clusterv1.NotInitializedReason, "Control plane was not initialized")
 	}
 	return conditions.False(clusterv1.ControlPlaneInitializedCondition, clusterv1.NotInitializedReason, "Control plane not yet initialized")
 }
@@ -196,6 +200,8 @@ func remoteConnectionProbeCondition(s state) metav1.Condition {
 		return conditions.False(conditionType, clusterv1.ProbeFailedReason, "Remote connection not established: "+endpointMessage(s))
 	case s.Connection.Connected, inGracePeriod && !s.Connection.LastSuccess.IsZero():
 		return conditions.True(conditionType, clusterv1.ProbeSucceededReason, "")
+	case s.deleting && !wasConnected:
+		return conditions.False(conditionType, clusterv1.ProbeFailedReason, "Remote connection is not probed during the deletion")
 	case last != nil && (inGracePeriod || s.deleting):
 		return *last
 	case foreign.CertificateOutOfDate(s.Connection.Err): // the rest of it has the present time

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -61,7 +62,7 @@ func watchedClusterFields(object client.Object) string {
 	state := newCluster(cluster)
 	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, state.Paused, state.Moving, state.LooksComplete,
 		cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation],
-		cluster.Labels, state.Kinds, isAvailable(state), problemOf(state))
+		cluster.Labels, state.Kinds, isAvailable(state), problemOf(state), lifecycle.SecretMissing.In(cluster.Status.Conditions))
 }
 
 func classesOfTemplate(ctx context.Context, reader engine.Reader, template client.Object) []engine.Key {

@@ -83,7 +83,7 @@ func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
 	}
 	return engine.Controller[ClusterSnapshot, ClusterStatus]{
 		Name: clusterController, Kind: clusterKind, Outputs: outputs,
-		Inputs: []engine.Input{
+		Inputs: append([]engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(clusterFields),
 			gates.SettingsInput(func(_ context.Context, _ engine.Reader, cluster client.Object) []engine.Key {
 				return []engine.Key{client.ObjectKeyFromObject(cluster)}
@@ -94,8 +94,9 @@ func ClusterController() engine.Controller[ClusterSnapshot, ClusterStatus] {
 			engine.Watches(&hostsv1.Host{}, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }).Optional(),
 			engine.Watches(&clusterv1.ClusterClass{}, usersOf).WhenChanged(uidOf),
 			engine.Watches(&addonsv1.ClusterResourceSet{}, usersOf).WhenChanged(uidOf),
+			engine.ReadsUncached(&corev1.Secret{}),
 			extensions.Input(),
-		},
+		}, templateInputs()...),
 		Observe: observeCluster,
 		Object: func(s ClusterSnapshot) client.Object {
 			if s.Cluster == nil {

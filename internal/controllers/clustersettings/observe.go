@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
@@ -87,6 +88,8 @@ type ClusterSnapshot struct {
 	All        []configv1.ClusterSettings
 	Owners     []settings.Owner
 	LacksClass bool
+	// LostTemplates are the deleted templates of its built-in class.
+	LostTemplates []*unstructured.Unstructured
 	// Class is the built-in class of a Cluster whose endpoint is a name.
 	Class *clusterv1.ClusterClass
 	Sets  []addonsv1.ClusterResourceSet
@@ -118,6 +121,11 @@ func observeCluster(ctx context.Context, reader engine.Reader, key engine.Key) (
 		s.LacksClass = apierrors.IsNotFound(err)
 		if err == nil && builtin.HasNamedEndpoint(cluster) {
 			s.Class = found
+		}
+		if err == nil {
+			if s.LostTemplates, err = lostTemplates(ctx, reader, found); err != nil {
+				return s, err
+			}
 		}
 	}
 	if effective.Of(cluster).Behavior.Value == effective.LikeClusterAPI {

@@ -24,7 +24,7 @@ import (
 var hostKind, hostClusterKind = hostsv1.GroupVersion.WithKind(hostsv1.HostKind).GroupKind(), hostsv1.GroupVersion.WithKind(hostsv1.HostClusterKind).GroupKind()
 
 // errSiteUnknown delays addresses for a moment: the same ones may be free at one site and taken at another.
-var errSiteUnknown = errors.New("its infrastructure cluster does not exist yet")
+var errSiteUnknown = errors.New("its infrastructure cluster does not exist")
 
 // addressesRecheck finds addresses that another cluster has given up.
 const addressesRecheck = 30 * time.Second

@@ -164,6 +164,9 @@ func (s ClusterSnapshot) createClass() (actions []plan.Action) {
 			actions = append(actions, plan.Create{Object: object, Reason: "Cluster " + s.Cluster.Name + " names this built-in class"})
 		}
 	}
+	for _, template := range s.LostTemplates {
+		actions = append(actions, plan.Create{Object: template, Reason: "it is missing, and the built-in class of Cluster " + s.Cluster.Name + " refers to it"})
+	}
 	return actions
 }
 

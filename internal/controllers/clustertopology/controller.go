@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -93,7 +94,8 @@ func watchedClusterFields(object client.Object) string {
 	provisioned := cluster.Status.Initialization.InfrastructureProvisioned
 	initialized := cluster.Status.Initialization.ControlPlaneInitialized
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Labels, cluster.Annotations,
-		provisioned != nil && *provisioned, initialized != nil && *initialized, conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition))
+		provisioned != nil && *provisioned, initialized != nil && *initialized, conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition),
+		lifecycle.SecretMissing.In(cluster.Status.Conditions))
 }
 
 func watchedMetadataFields(object client.Object) string {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -43,6 +44,8 @@ type Snapshot struct {
 	RevisionIsStored bool
 	// Templates are the templates of the class that the Cluster uses.
 	Templates []Template
+	// LostTemplate is a missing template of the current class, for which Templates may have a stored one.
+	LostTemplate facts.Subject `json:",omitzero"`
 	// Infrastructure and ControlPlane are the objects that the Cluster refers to; nil if they do not exist.
 	Infrastructure, ControlPlane *contract.Object
 	// ControlPlaneMachines is the template of the control plane's machines; nil if it does not exist.
@@ -129,6 +132,7 @@ func (o *observer) observeAll() error {
 	if err := o.observeTemplates(); err != nil {
 		return err
 	}
+	o.snapshot.LostTemplate = missingTemplate(*o.snapshot)
 	if err := o.observeRevision(); err != nil {
 		return err
 	}

@@ -52,6 +52,11 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	if release := releaseVariables(s.Cluster); release != nil && len(decided.Actions) == 0 && found.active {
 		decided = plan.Act("ReleasingVariables", "", release)
 	}
+	// The stored revision stands in for a deleted template, so the condition stays true. But the class cannot change, and new Clusters cannot use it.
+	if lost := s.LostTemplate; lost.Name != "" && decided.Outcome.Kind == plan.Converged && !hasOwnBuiltinClass(s.Cluster) {
+		decided = plan.Block("TemplatesMissing", fmt.Sprintf("%s of ClusterClass %s does not exist: create it again, or correct the class", lost, s.Class.Name)).
+			ForSubject(lost).RecheckAt(decided.Recheck)
+	}
 	if s.RevisionIsStored {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
 	}
@@ -97,7 +102,7 @@ func decide(s Snapshot) (plan.Decision, findings) {
 		return plan.Wait(clusterv1.ClusterCreatingReason, "its built-in class is being created").RecheckAt(expected), found
 	}
 	if s.Class == nil {
-		return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("ClusterClass %s does not exist: create it, or correct spec.topology.classRef", topology.ClassOf(s.Cluster))), found
+		return blockOnClass(s.Cluster), found
 	}
 	if s.Err != "" {
 		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), found
@@ -114,7 +119,7 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	}
 	wanted, err := topology.Compute(input)
 	if err != nil {
-		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
+		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()).ForSubject(missingTemplate(s)), found
 	}
 	c := &changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}
 	refusal, warnings := c.checkValues(wanted)
@@ -166,8 +171,8 @@ func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
 
 func decideChanges(c *changes, wanted topology.Objects) plan.Decision {
 	references, problem := checkReferences(c.Snapshot, wanted)
-	if problem != "" {
-		return plan.Block(clusterv1.ReconcileFailedReason, problem)
+	if problem != nil {
+		return *problem
 	}
 	// Defaults are stored before any machine has them.
 	if store := storeVariables(c.Cluster, wanted.Variables); store != nil {
@@ -212,7 +217,7 @@ func newInput(s Snapshot) topology.Input {
 
 // checkReferences returns the action that sets the references and labels of the Cluster; nil if it has them. It refuses a class with
 // another infrastructure or control plane, because the existing one would be lost.
-func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, problem string) {
+func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, problem *plan.Decision) {
 	fields := map[string]any{}
 	for _, reference := range []struct {
 		field string
@@ -225,15 +230,18 @@ func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, p
 		{"controlPlaneRef", s.Cluster.Spec.ControlPlaneRef, wanted.ControlPlane, s.ControlPlane, ptr.Deref(s.Cluster.Status.Initialization.ControlPlaneInitialized, false)},
 	} {
 		kind := reference.want.GroupVersionKind()
+		block := func(format string, values ...any) *plan.Decision {
+			return new(plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf(format, values...)).For(reference.has.Kind, reference.has.Name))
+		}
 		if reference.has.IsDefined() && (reference.has.APIGroup != kind.Group || reference.has.Kind != kind.Kind) {
-			return nil, fmt.Sprintf("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: choose another class, or create another Cluster",
+			return nil, block("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: choose another class, or create another Cluster",
 				reference.has.Kind, s.Class.Name, kind.Kind)
 		}
 		if reference.found == nil && reference.used {
-			return nil, fmt.Sprintf("%s %s has been deleted: restore it, or delete the Cluster", reference.has.Kind, reference.has.Name)
+			return nil, block("%s %s has been deleted: restore it, or delete the Cluster", reference.has.Kind, reference.has.Name)
 		}
 		if other := ownerOfOthers(s.Cluster, reference.found); other != "" {
-			return nil, fmt.Sprintf("%s %s belongs to Cluster %s: delete one of them, or choose another name in the naming template of ClusterClass %s",
+			return nil, block("%s %s belongs to Cluster %s: delete one of them, or choose another name in the naming template of ClusterClass %s",
 				reference.has.Kind, reference.has.Name, other, s.Class.Name)
 		}
 		fields[reference.field] = map[string]any{"apiGroup": kind.Group, "kind": kind.Kind, "name": reference.want.GetName()}
@@ -242,9 +250,9 @@ func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, p
 	intent.Object["spec"] = fields
 	intent.SetLabels(wanted.ClusterLabels)
 	if plan.ObjectNeedsApply(kind, s.Cluster, intent, topology.FieldManager, "") {
-		return plan.Apply{Object: intent, Reason: "the ClusterClass describes these objects"}, ""
+		return plan.Apply{Object: intent, Reason: "the ClusterClass describes these objects"}, nil
 	}
-	return nil, ""
+	return nil, nil
 }
 
 // ownerOfOthers returns the name of another Cluster that owns an object; empty if there is none.

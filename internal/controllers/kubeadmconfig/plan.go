@@ -127,6 +127,8 @@ func decide(s Snapshot) plan.Decision {
 // ownerProblem blocks while the owner, the Machine or the Cluster is missing.
 func ownerProblem(s Snapshot) *plan.Decision {
 	switch {
+	case s.Owner == nil && statusHasData(s.Config):
+		return new(plan.Wait("WaitingForOwner", "no Machine owns this KubeadmConfig any more"))
 	case s.Owner == nil:
 		return new(plan.Wait("WaitingForOwner", "no Machine owns this KubeadmConfig yet; a Machine becomes its owner when its spec.bootstrap.configRef names it"))
 	case s.Owner.Kind != machineKind.Kind:
@@ -134,7 +136,7 @@ func ownerProblem(s Snapshot) *plan.Decision {
 	case s.Machine == nil:
 		return new(plan.Wait("MachineNotFound", fmt.Sprintf("its owner, Machine %s, does not exist any more", s.Owner.Name)))
 	case s.Cluster == nil:
-		return new(plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s does not exist yet", s.Machine.Spec.ClusterName)))
+		return new(lifecycle.WaitForCluster("ClusterNotFound", s.Machine.Spec.ClusterName, s.Machine, clusterv1.MachineFinalizer))
 	default:
 		return nil
 	}

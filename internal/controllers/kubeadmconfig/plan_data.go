@@ -267,7 +267,7 @@ func maintainDataSecret(s Snapshot) plan.Decision {
 		return plan.Wait("WaitingForOldDataSecret", where+" belongs to an earlier KubeadmConfig with this name and is being deleted").RecheckAt(s.Now.Add(recheckSoon))
 	}
 	return plan.Block("NameTaken", where+" exists already and does not belong to this KubeadmConfig, whose bootstrap data needs that name; rename or delete it").
-		RecheckAt(s.Now.Add(recheckSecrets))
+		For(secretKind.Kind, s.DataSecret.Name).RecheckAt(s.Now.Add(recheckSecrets))
 }
 
 // requiredPurposes returns the key pairs for the bootstrap data. Workers need only the cluster's CA.
@@ -297,18 +297,23 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 		case !s.Certificates[purpose].Missing:
 		case len(s.FreshPairs[purpose].Cert) > 0:
 			creates = append(creates, createCertificate(s, purpose))
-		case s.Cluster.Spec.ControlPlaneRef.IsDefined():
+		case s.Cluster.Spec.ControlPlaneRef.IsDefined() && !controlPlaneInitialized(s.Cluster):
 			return new(plan.Wait("WaitingForCertificates", fmt.Sprintf("%s does not exist yet; %s %s creates it",
-				certificateSecretName(s, purpose), s.Cluster.Spec.ControlPlaneRef.Kind, s.Cluster.Spec.ControlPlaneRef.Name)).RecheckAt(s.Now.Add(recheckInterval(s))))
+				certificateSecretName(s, purpose), s.Cluster.Spec.ControlPlaneRef.Kind, s.Cluster.Spec.ControlPlaneRef.Name)).
+				For(secretKind.Kind, credentials.SecretName(s.Cluster.Name, purpose)).RecheckAt(s.Now.Add(recheckInterval(s))))
 		default:
-			return new(plan.Block("CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the control plane depends on it; restore it").
-				RecheckAt(s.Now.Add(recheckSecrets)))
+			return blockOnCertificate(s, purpose, "CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the control plane depends on it; "+
+				credentials.HowToRestore(purpose, s.Config.Spec.ClusterConfiguration))
 		}
 	}
 	if len(creates) == 0 {
 		return nil
 	}
 	return new(plan.Act("CreatingCertificates", "", creates...))
+}
+
+func blockOnCertificate(s Snapshot, purpose credentials.Purpose, reason, message string) *plan.Decision {
+	return new(plan.Block(reason, message).For(secretKind.Kind, credentials.SecretName(s.Cluster.Name, purpose)).RecheckAt(s.Now.Add(recheckSecrets)))
 }
 
 // certificateSecretName names the Secret of a pair in messages.
@@ -323,13 +328,13 @@ func unusableCertificate(s Snapshot) *plan.Decision {
 		certificate := s.Certificates[purpose]
 		switch {
 		case certificate.Problem != "":
-			return new(plan.Block("InvalidCertificate", certificate.Problem).RecheckAt(s.Now.Add(recheckSecrets)))
+			return blockOnCertificate(s, purpose, "InvalidCertificate", certificate.Problem)
 		case certificate.StaleOwner != "":
 			return new(plan.Wait("WaitingForOldCertificates", fmt.Sprintf("%s belongs to an earlier cluster with this name (%s) and is deleted with that owner; delete the owner if it still exists",
 				certificateSecretName(s, purpose), certificate.StaleOwner)).RecheckAt(s.Now.Add(recheckInterval(s))))
 		case certificate.Missing && credentials.SuppliedByUser(s.Config.Spec.ClusterConfiguration, purpose):
-			return new(plan.Block("CertificateMissing", fmt.Sprintf("%s does not exist; create it with %s and %s of the external etcd",
-				certificateSecretName(s, purpose), credentials.CertKey, credentials.KeyKey)).RecheckAt(s.Now.Add(recheckSecrets)))
+			return blockOnCertificate(s, purpose, "CertificateMissing", fmt.Sprintf("%s does not exist; create it with %s and %s of the external etcd",
+				certificateSecretName(s, purpose), credentials.CertKey, credentials.KeyKey))
 		}
 	}
 	return nil

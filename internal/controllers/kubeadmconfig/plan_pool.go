@@ -42,7 +42,7 @@ func decideForPool(s Snapshot) plan.Decision {
 	case s.Pool == nil:
 		return plan.Wait("MachinePoolNotFound", fmt.Sprintf("its owner, MachinePool %s, does not exist any more", s.Owner.Name))
 	case s.Cluster == nil:
-		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s does not exist yet", s.Pool.Spec.ClusterName))
+		return lifecycle.WaitForCluster("ClusterNotFound", s.Pool.Spec.ClusterName, s.Pool, clusterv1.MachinePoolFinalizer)
 	case s.Cluster.DeletionTimestamp != nil:
 		return plan.Wait("ClusterDeleting", fmt.Sprintf("Cluster %s is being deleted", s.Cluster.Name))
 	case isDeleting(s):

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -106,7 +107,7 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations[clusterv1.EtcdRestoreAnnotation], snapshots.HasPolicy(cluster),
-		isProbeFailing(cluster), cluster.Annotations[keys.AppliedAnnotation],
+		isProbeFailing(cluster), cluster.Annotations[keys.AppliedAnnotation], lifecycle.SecretMissing.In(cluster.Status.Conditions),
 		ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false), ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false))
 	for _, domain := range cluster.Status.FailureDomains {
 		text += fmt.Sprint(" ", domain.Name, ptr.Deref(domain.ControlPlane, false))

@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -41,7 +42,7 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	now := reader.Now()
 	s.Etcd = plan.Known[etcd.View]{Err: "the etcd members have not been read", At: now}
 	if len(s.Machines) == 0 {
-		s.Workload = plan.Known[Workload]{Err: "there is no Machine yet", At: now}
+		s.Workload = plan.Known[Workload]{Err: "there is no Machine " + lifecycle.Yet(recordedInitialized(*s)), At: now}
 		return
 	}
 	if reader.Workloads() == nil {

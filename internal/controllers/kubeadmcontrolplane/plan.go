@@ -88,7 +88,15 @@ func decide(s *state) plan.Decision {
 	if actions := recordOrdinal(s); len(actions) > 0 {
 		return plan.Act("NotingOrdinal", "", actions...)
 	}
-	return decideDetails(s)
+	return withUnusableKeys(s, decideDetails(s))
+}
+
+// withUnusableKeys reports keys that a person has to restore, also while the control plane has other work, which continues.
+func withUnusableKeys(s *state, decision plan.Decision) plan.Decision {
+	if keys := ensureCertificates(s.Snapshot); keys != nil && keys.Outcome.Kind == plan.Blocked {
+		decision.Outcome, decision.Recheck = keys.Outcome, plan.Earliest(decision.Recheck, keys.Recheck)
+	}
+	return decision
 }
 
 // decideDetails chooses among the Machines, the certificates and the kubeconfig. An action that failed last is repeated only
@@ -138,8 +146,8 @@ func withConditionUpdates(s *state, decision plan.Decision) plan.Decision {
 func withoutCluster(s *state) plan.Decision {
 	switch owner := owningCluster(s.ControlPlane); {
 	case len(s.ReferringClusters) == 0:
-		return plan.Wait("ClusterNotFound", fmt.Sprintf("no Cluster in namespace %s names KubeadmControlPlane %s in its spec.controlPlaneRef yet",
-			s.ControlPlane.Namespace, s.ControlPlane.Name))
+		return plan.Wait("ClusterNotFound", fmt.Sprintf("no Cluster in namespace %s names KubeadmControlPlane %s in its spec.controlPlaneRef %s",
+			s.ControlPlane.Namespace, s.ControlPlane.Name, lifecycle.Yet(hasFinalizer(s.ControlPlane))))
 	case owner == nil:
 		return plan.Block("NameTaken", fmt.Sprintf("Clusters %s each name KubeadmControlPlane %s in their spec.controlPlaneRef; create another KubeadmControlPlane for all but one of them",
 			strings.Join(s.ReferringClusters, " and "), s.ControlPlane.Name))

@@ -50,8 +50,8 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 			created = append(created, addDefaults(s))
 		case !certificate.Missing:
 		case len(s.FreshPairs[purpose].Cert) == 0:
-			return new(plan.Block("CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the existing Machines depend on it; restore it").
-				RecheckAt(s.Now.Add(recheckHealthy)))
+			return blockOnCertificate(s, purpose, "CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the existing Machines depend on it; "+
+				credentials.HowToRestore(purpose, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration))
 		default:
 			created = append(created, createPair(s, purpose))
 		}
@@ -66,6 +66,10 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 	}
 }
 
+func blockOnCertificate(s Snapshot, purpose credentials.Purpose, reason, message string) *plan.Decision {
+	return new(plan.Block(reason, message).For(secretKind.Kind, credentials.SecretName(s.Cluster.Name, purpose)).RecheckAt(s.Now.Add(recheckHealthy)))
+}
+
 // certificateSecretName names the Secret of a pair in messages.
 func certificateSecretName(s Snapshot, purpose credentials.Purpose) string {
 	return fmt.Sprintf("Secret %s/%s", s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, purpose))
@@ -77,12 +81,12 @@ func unusableCertificate(s Snapshot) *plan.Decision {
 		certificate, secret := s.Certificates[purpose], certificateSecretName(s, purpose)
 		switch {
 		case certificate.Problem != "":
-			return new(plan.Block("InvalidCertificate", certificate.Problem).RecheckAt(s.Now.Add(recheckHealthy)))
+			return blockOnCertificate(s, purpose, "InvalidCertificate", certificate.Problem)
 		case certificate.StaleOwner != "":
 			return new(waitForStaleSecret(s, "WaitingForOldCertificates", secret, certificate.StaleOwner))
 		case certificate.Missing && credentials.SuppliedByUser(s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration, purpose):
-			return new(plan.Block("CertificateMissing", fmt.Sprintf("%s does not exist; create it with %s and %s of the external etcd",
-				secret, credentials.CertKey, credentials.KeyKey)).RecheckAt(s.Now.Add(recheckHealthy)))
+			return blockOnCertificate(s, purpose, "CertificateMissing", fmt.Sprintf("%s does not exist; create it with %s and %s of the external etcd",
+				secret, credentials.CertKey, credentials.KeyKey))
 		}
 	}
 	return nil
@@ -129,7 +133,7 @@ func needsKubeconfig(s Snapshot) bool {
 }
 
 func blockOnKubeconfig(s Snapshot, reason, message string) *plan.Decision {
-	return new(plan.Block(reason, message).RecheckAt(s.Now.Add(recheckHealthy)))
+	return new(plan.Block(reason, message).For(secretKind.Kind, credentials.KubeconfigSecretName(s.Cluster.Name)).RecheckAt(s.Now.Add(recheckHealthy)))
 }
 
 // ensureKubeconfig creates or renews the admin kubeconfig, or explains why it cannot be used; nil when it can.

@@ -85,6 +85,9 @@ func unobservedCondition(s *state, machine *machineState, conditionType string) 
 		if machine.Status.NodeRef.IsDefined() {
 			return nil
 		}
+		if machine.DeletionTimestamp != nil {
+			return new(conditions.Unknown(conditionType, clusterv1.InspectionFailedReason, "the Machine is being deleted, and has no Node"))
+		}
 		return new(conditions.Unknown(conditionType, clusterv1.InspectionFailedReason, "the Machine has no Node yet"))
 	}
 	last := conditions.Find(machine.Status.Conditions, conditionType)

@@ -25,8 +25,9 @@ import (
 // blockOnTemplate blocks while the infrastructure template cannot be read. It rechecks, because a provider may be installed
 // later.
 func blockOnTemplate(s *state) plan.Decision {
+	ref := s.ControlPlane.Spec.MachineTemplate.Spec.InfrastructureRef
 	return plan.Block("TemplateNotAvailable", s.Template.Err+"; create it, or correct spec.machineTemplate.spec.infrastructureRef of KubeadmControlPlane "+s.ControlPlane.Name).
-		RecheckAt(s.Now.Add(recheckHealthy))
+		For(ref.Kind, ref.Name).RecheckAt(s.Now.Add(recheckHealthy))
 }
 
 // createsMachinesNext reports whether the next plan creates a Machine or its objects. It must not wait for the key of a

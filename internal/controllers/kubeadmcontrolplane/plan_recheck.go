@@ -32,6 +32,8 @@ func nextRecheck(s *state) time.Time {
 	switch {
 	case len(s.active) == 0:
 		return time.Time{}
+	case s.Cluster != nil && len(lifecycle.SecretMissing.In(s.Cluster.Status.Conditions)) > 0: // a second loss causes no event while the first is shown
+		return s.Now.Add(recheckHealthy)
 	case s.Connecting:
 		next := s.Now.Add(settledInterval(s.Snapshot))
 		if end := s.LastContact.Add(contactGracePeriod); end.After(s.Now) && end.Before(next) {

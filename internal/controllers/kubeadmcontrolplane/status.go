@@ -90,7 +90,7 @@ func initializedCondition(s *state) metav1.Condition {
 func certificatesAvailableCondition(s *state, outcome plan.Outcome) metav1.Condition {
 	const condition = controlplanev1.CertificatesAvailableCondition
 	if !s.observed {
-		return lastCondition(s, conditions.Unknown(condition, clusterv1.AvailableUnknownReason, "not checked yet"))
+		return uncheckedCondition(s, condition, clusterv1.AvailableUnknownReason)
 	}
 	for _, purpose := range requiredPurposes(s.ControlPlane) {
 		if certificate := s.Certificates[purpose]; certificate.Missing || certificate.StaleOwner != "" || certificate.Problem != "" {
@@ -113,10 +113,24 @@ func etcdClusterHealthyCondition(s *state) metav1.Condition {
 	return healthCondition(s, controlplanev1.EtcdClusterHealthyCondition, parts)
 }
 
+// isEnding reports whether the control plane or its Cluster is being deleted.
+func isEnding(s *state) bool {
+	return s.ControlPlane.DeletionTimestamp != nil || s.Cluster != nil && s.Cluster.DeletionTimestamp != nil
+}
+
+// uncheckedCondition keeps the last result, except that a deletion awaits no first one.
+func uncheckedCondition(s *state, conditionType, reason string) metav1.Condition {
+	last := lastCondition(s, conditions.Unknown(conditionType, reason, "not checked yet"))
+	if isEnding(s) && last.Status == metav1.ConditionUnknown {
+		return conditions.Unknown(conditionType, reason, "not checked during the deletion")
+	}
+	return last
+}
+
 func healthCondition(s *state, conditionType string, parts []conditions.Part) metav1.Condition {
 	switch {
 	case !s.observed:
-		return lastCondition(s, conditions.Unknown(conditionType, controlplanev1.HealthUnknownReason, "not checked yet"))
+		return uncheckedCondition(s, conditionType, controlplanev1.HealthUnknownReason)
 	case !s.initialized:
 		return conditions.Unknown(conditionType, controlplanev1.HealthUnknownReason, "the control plane is not initialized yet")
 	case len(parts) == 0:
@@ -133,6 +147,8 @@ func availableCondition(s *state, outcome plan.Outcome) metav1.Condition {
 	switch {
 	case s.ControlPlane.DeletionTimestamp != nil:
 		return conditions.False(condition, clusterv1.NotAvailableReason, "the control plane is being deleted")
+	case isEnding(s) && !conditions.HasStatus(s.ControlPlane.Status.Conditions, condition, metav1.ConditionTrue):
+		return conditions.False(condition, clusterv1.NotAvailableReason, "its Cluster is being deleted")
 	case !s.initialized:
 		message := "the control plane is not initialized yet"
 		if s.LastFailure != nil || outcome.Kind == plan.Blocked || s.AwaitsTurn {
@@ -140,7 +156,7 @@ func availableCondition(s *state, outcome plan.Outcome) metav1.Condition {
 		}
 		return conditions.False(condition, clusterv1.NotAvailableReason, message)
 	case !s.observed:
-		return lastCondition(s, conditions.Unknown(condition, clusterv1.AvailableUnknownReason, "not checked yet"))
+		return uncheckedCondition(s, condition, clusterv1.AvailableUnknownReason)
 	}
 	voters, unknownVoters, quorum := countVoters(s)
 	healthy, unknown := countHealthyMachines(s)

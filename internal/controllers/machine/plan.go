@@ -63,7 +63,7 @@ func decide(s state, shown clusterv1.MachineStatus) plan.Decision {
 		return planDeletion(s)
 	}
 	if s.Cluster == nil {
-		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s/%s does not exist yet", s.Machine.Namespace, s.Machine.Spec.ClusterName))
+		return lifecycle.WaitForCluster("ClusterNotFound", s.Machine.Namespace+"/"+s.Machine.Spec.ClusterName, s.Machine, clusterv1.MachineFinalizer)
 	}
 	if record := recordVolumes(s); record != nil {
 		return plan.Act("RecordingVolumes", "", record)
@@ -211,14 +211,20 @@ func checkReference(s state, referenced ReferencedObject, field clusterv1.Contra
 		return decided, true
 	case referenced.Err != "":
 		return plan.Block("ProviderMissing", fmt.Sprintf("%s, to which Machine %s refers, cannot be read: %s", object, s.Machine.Name, referenced.Err)).
-			RecheckAt(s.Now.Add(recheckInterval)), false
+			For(field.Kind, field.Name).RecheckAt(s.Now.Add(recheckInterval)), false
 	case referenced.Object == nil && wasUsed:
-		return plan.Block(clusterv1.ObjectDeletedReason, fmt.Sprintf("%s has been deleted; delete Machine %s, so that its owner creates another", object, s.Machine.Name)), false
+		advice := fmt.Sprintf("delete Machine %s, so that its owner creates another", s.Machine.Name)
+		if field == s.Machine.Spec.Bootstrap.ConfigRef { // the host still runs, with its data
+			advice = "restore it from a backup of the management cluster, or " + advice
+		}
+		return plan.Block(clusterv1.ObjectDeletedReason, object+" has been deleted; "+advice).For(field.Kind, field.Name), false
 	case referenced.Object == nil:
-		return plan.Wait(clusterv1.ObjectDoesNotExistReason, fmt.Sprintf("%s does not exist yet; the Machine's owner creates it, or you do for a standalone Machine", object)), false
+		return plan.Wait(clusterv1.ObjectDoesNotExistReason, fmt.Sprintf("%s does not exist yet; the Machine's owner creates it, or you do for a standalone Machine", object)).
+			For(field.Kind, field.Name), false
 	}
 	if owner := foreignController(s.Machine, referenced.Object); owner != nil {
-		return plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change Machine %s to refer to an object of its own", object, owner.Kind, owner.Name, s.Machine.Name)), false
+		return plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change Machine %s to refer to an object of its own", object, owner.Kind, owner.Name, s.Machine.Name)).
+			For(field.Kind, field.Name), false
 	}
 	return decided, true
 }

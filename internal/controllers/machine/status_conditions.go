@@ -134,7 +134,7 @@ func infrastructureReadyCondition(s state) metav1.Condition {
 	return mirroredCondition(s, clusterv1.InfrastructureReadyCondition, s.Infrastructure, s.Machine.Spec.InfrastructureRef, ptr.Deref(s.Machine.Status.Initialization.InfrastructureProvisioned, false),
 		func(object *contract.Object) string {
 			if !object.Provisioned() {
-				return "is not provisioned yet"
+				return lifecycle.NotProvisioned(s.deleting || object.GetDeletionTimestamp() != nil || s.Cluster != nil && s.Cluster.DeletionTimestamp != nil)
 			}
 			if object.ProviderID() == "" {
 				return "is provisioned but does not report spec.providerID"

@@ -57,7 +57,7 @@ func decide(s state) plan.Decision {
 		return plan.Act("SettingReplicas", "", scaled)
 	}
 	if s.Cluster == nil {
-		return plan.Wait(clusterNotFoundReason, fmt.Sprintf("Cluster %s does not exist yet", s.Deployment.Spec.ClusterName))
+		return lifecycle.WaitForCluster(clusterNotFoundReason, s.Deployment.Spec.ClusterName, s.Deployment, clusterv1.MachineDeploymentFinalizer)
 	}
 	if s.Cluster.DeletionTimestamp != nil {
 		return plan.Wait("ClusterDeleting", fmt.Sprintf("Cluster %s is being deleted", s.Cluster.Name))

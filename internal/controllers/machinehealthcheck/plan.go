@@ -60,7 +60,7 @@ func decide(s state) plan.Decision {
 		return lifecycle.Finish(kind, s.HealthCheck, clusterv1.MachineHealthCheckFinalizer, "no Machine has its conditions any more")
 	}
 	if s.Cluster == nil {
-		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s/%s does not exist yet", s.HealthCheck.Namespace, s.HealthCheck.Spec.ClusterName))
+		return lifecycle.WaitForCluster("ClusterNotFound", s.HealthCheck.Namespace+"/"+s.HealthCheck.Spec.ClusterName, s.HealthCheck, clusterv1.MachineHealthCheckFinalizer)
 	}
 	if s.Cluster.DeletionTimestamp != nil && slices.Contains(s.HealthCheck.Finalizers, clusterv1.MachineHealthCheckFinalizer) {
 		return lifecycle.Finish(kind, s.HealthCheck, clusterv1.MachineHealthCheckFinalizer, "its Cluster is being deleted, and the Machines with it")
@@ -81,7 +81,8 @@ func decideOutcome(s state) plan.Decision {
 	case s.specProblem != "":
 		return plan.Block(invalidSpecReason, s.specProblem)
 	case s.templateProblem != "":
-		return plan.Block(clusterv1.RemediationTemplateNotFoundReason, s.templateProblem)
+		return plan.Block(clusterv1.RemediationTemplateNotFoundReason, s.templateProblem).
+			For(s.HealthCheck.Spec.Remediation.TemplateRef.Kind, s.HealthCheck.Spec.Remediation.TemplateRef.Name)
 	case s.expressionProblem != "":
 		return plan.Block(invalidSpecReason, s.expressionProblem)
 	case len(s.checkedByOthers) > 0:

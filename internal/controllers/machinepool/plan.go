@@ -53,7 +53,7 @@ func decide(s state) plan.Decision {
 	case s.Pool.DeletionTimestamp != nil:
 		return planDeletion(s)
 	case s.Cluster == nil:
-		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s does not exist yet", s.Pool.Spec.ClusterName))
+		return lifecycle.WaitForCluster("ClusterNotFound", s.Pool.Spec.ClusterName, s.Pool, clusterv1.MachinePoolFinalizer)
 	case s.Cluster.DeletionTimestamp != nil:
 		return plan.Wait("ClusterDeleting", fmt.Sprintf("Cluster %s is being deleted", s.Cluster.Name))
 	}

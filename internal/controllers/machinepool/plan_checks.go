@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -43,17 +44,26 @@ func referenceProblem(s state, referenced ReferencedObject, ref reference) *plan
 	case isTemplate(ref.Kind):
 		return new(plan.Block("InvalidReference", fmt.Sprintf("%s is a template; change MachinePool %s to refer to a bootstrap configuration and an infrastructure machine pool, such as a KubeadmConfig and a DockerMachinePool", object, s.Pool.Name)))
 	case referenced.Err != "":
-		return new(plan.Block("ProviderMissing", object+" cannot be read: "+referenced.Err).RecheckAt(s.Now.Add(recheckInterval)))
+		return new(plan.Block("ProviderMissing", object+" cannot be read: "+referenced.Err).For(ref.Kind, ref.Name).RecheckAt(s.Now.Add(recheckInterval)))
+	case referenced.Object == nil && ptr.Deref(s.Pool.Status.Initialization.InfrastructureProvisioned, false) && !isFromTopology(s):
+		return new(plan.Block(clusterv1.ObjectDoesNotExistReason, object+" does not exist; create it, or correct the reference").For(ref.Kind, ref.Name))
 	case referenced.Object == nil:
-		return new(plan.Wait(clusterv1.ObjectDoesNotExistReason, object+" does not exist; create it, or correct the reference"))
+		return new(plan.Wait(clusterv1.ObjectDoesNotExistReason, object+" does not exist; create it, or correct the reference").For(ref.Kind, ref.Name))
 	case usableObject(s.Pool, referenced.Object) == nil:
 		owner := metav1.GetControllerOf(referenced.Object)
-		return new(plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change MachinePool %s to refer to an object of its own", object, owner.Kind, owner.Name, s.Pool.Name)))
+		return new(plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change MachinePool %s to refer to an object of its own", object, owner.Kind, owner.Name, s.Pool.Name)).
+			For(ref.Kind, ref.Name))
 	case referenced.Object.GetDeletionTimestamp() != nil:
 		return new(plan.Wait(clusterv1.DeletingReason, object+" is being deleted"))
 	default:
 		return nil
 	}
+}
+
+// isFromTopology reports whether the controller of the topology creates the objects of the pool, also after their deletion.
+func isFromTopology(s state) bool {
+	_, owned := s.Pool.Labels[clusterv1.ClusterTopologyOwnedLabel]
+	return owned
 }
 
 func isTemplate(objectKind string) bool {

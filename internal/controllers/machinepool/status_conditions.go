@@ -74,7 +74,8 @@ func bootstrapReadyCondition(s state) metav1.Condition {
 }
 
 func infrastructureReadyCondition(s state) metav1.Condition {
-	return mirroredCondition(clusterv1.InfrastructureReadyCondition, s.infrastructure, referenceProblem(s, s.Infrastructure, s.template.InfrastructureRef), s.provisioned(), "is not provisioned yet")
+	return mirroredCondition(clusterv1.InfrastructureReadyCondition, s.infrastructure, referenceProblem(s, s.Infrastructure, s.template.InfrastructureRef), s.provisioned(),
+		lifecycle.NotProvisioned(s.Pool.DeletionTimestamp != nil))
 }
 
 // mirroredCondition copies the Ready condition of an object. It is True only if the object is also initialized.

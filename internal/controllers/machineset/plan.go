@@ -76,7 +76,7 @@ func decide(s state) plan.Decision {
 		return plan.Act("SettingReplicas", "", scaled)
 	}
 	if s.Cluster == nil {
-		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s does not exist yet", s.MachineSet.Spec.ClusterName))
+		return lifecycle.WaitForCluster("ClusterNotFound", s.MachineSet.Spec.ClusterName, s.MachineSet, clusterv1.MachineSetFinalizer)
 	}
 	if s.Cluster.DeletionTimestamp != nil {
 		return plan.Wait("ClusterDeleting", fmt.Sprintf("Cluster %s is being deleted", s.Cluster.Name))

@@ -26,7 +26,12 @@ func missingTemplateBlock(s state) *plan.Decision {
 	if problem == "" || len(s.owned) >= s.replicas && !incomplete {
 		return nil
 	}
-	return new(plan.Block("TemplateNotAvailable", problem+"; create it, or correct the reference in spec.template of MachineSet "+s.MachineSet.Name))
+	ref := s.MachineSet.Spec.Template.Spec.InfrastructureRef
+	if s.InfrastructureTemplate.OK() {
+		ref = s.MachineSet.Spec.Template.Spec.Bootstrap.ConfigRef
+	}
+	return new(plan.Block("TemplateNotAvailable", problem+"; create it, or correct the reference in spec.template of MachineSet "+s.MachineSet.Name).
+		For(ref.Kind, ref.Name))
 }
 
 // missingTemplate explains which template cannot be read; empty if both can.

@@ -47,7 +47,7 @@ func decide(s state) plan.Decision {
 	case !s.inUse():
 		return plan.Wait("WaitingForMachinePool", fmt.Sprintf("no MachinePool uses this %s; name it in spec.template.spec.infrastructureRef of one, or delete it", s.kind.Kind))
 	case s.Cluster == nil:
-		return plan.Wait("WaitingForCluster", fmt.Sprintf("Cluster %s does not exist yet", s.MachinePool.Spec.ClusterName))
+		return lifecycle.WaitForCluster("WaitingForCluster", s.MachinePool.Spec.ClusterName, s.MachinePool, clusterv1.MachinePoolFinalizer)
 	case s.MachinePool.DeletionTimestamp != nil || s.Cluster.DeletionTimestamp != nil:
 		return plan.Wait(clusterv1.DeletingReason, fmt.Sprintf("MachinePool %s or its Cluster is being deleted", s.MachinePool.Name))
 	case !slices.Contains(s.Pool.Finalizers, s.Kinds.PoolFinalizer()):

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -62,7 +63,7 @@ func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
 		add("Reboots", diagnosis.RebootProgress(tree))
 	}
 	if len(s.Only) == 0 && tree.ControlPlane == nil && tree.Cluster.Spec.ControlPlaneRef.IsDefined() {
-		add("Control plane", "it does not exist yet")
+		add("Control plane", "it does not exist "+lifecycle.Yet(lifecycle.HasRun(tree.Cluster)))
 	}
 	// The groups look complete until the class has changed them.
 	found := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.TopologyReconciledCondition)

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -22,7 +23,7 @@ import (
 func (r Request) selectGroups(tree clustertree.Tree) (selected []Change, err error) {
 	cluster := tree.Cluster
 	if tree.ControlPlane == nil && r.ControlPlanes != nil {
-		return nil, fmt.Errorf("Cluster %s has no control plane yet; see: %s", cluster.Name, whyCommand(cluster))
+		return nil, fmt.Errorf("Cluster %s has no control plane %s; see: %s", cluster.Name, lifecycle.Yet(lifecycle.HasRun(cluster)), whyCommand(cluster))
 	}
 	if r.ControlPlanes != nil {
 		group := rollout.Groups(tree)[0]

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -49,7 +51,8 @@ func decide(s state) plan.Decision {
 		return planDeletion(s)
 	}
 	if s.Cluster == nil {
-		return plan.Wait("WaitingForCluster", fmt.Sprintf("no Cluster refers to this %s yet; create one with this object in spec.infrastructureRef", s.kind.Kind))
+		return plan.Wait("WaitingForCluster", fmt.Sprintf("no Cluster refers to this %s %s; create one with this object in spec.infrastructureRef",
+			s.kind.Kind, lifecycle.Yet(ptr.Deref(s.DockerCluster.Status.Initialization.Provisioned, false))))
 	}
 	if decided, ready := planClaim(s); !ready {
 		return decided

@@ -49,13 +49,13 @@ func decide(s state) plan.Decision {
 		return planDeletion(s)
 	}
 	if s.Machine == nil {
-		return plan.Wait("WaitingForMachine", fmt.Sprintf("no Machine owns this %s yet", s.kind.Kind))
+		return plan.Wait("WaitingForMachine", fmt.Sprintf("no Machine owns this %s %s", s.kind.Kind, lifecycle.Yet(s.DockerMachine.Spec.ProviderID != "")))
 	}
 	if s.Machine.DeletionTimestamp != nil {
 		return planHandover(s)
 	}
 	if s.Cluster == nil {
-		return plan.Wait("WaitingForCluster", fmt.Sprintf("Cluster %s does not exist yet", s.Machine.Spec.ClusterName))
+		return lifecycle.WaitForCluster("WaitingForCluster", s.Machine.Spec.ClusterName, s.Machine, clusterv1.MachineFinalizer)
 	}
 	if err := validateImages(s.DockerMachine); err != nil && !s.bootstrapped {
 		return plan.Block("InvalidPreLoadImages", s.Kinds.FieldPath("preLoadImages")+": "+err.Error())

@@ -67,7 +67,7 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 		return plan.Act("Releasing", "", hosts.SetClaim(host, nil, "no machine has this assignment, and nothing of it is on the host"))
 	case s.Machine == nil:
 		return plan.Block("MachineMissing", fmt.Sprintf("HostMachine %s does not exist or has another Host, and its node may still run; "+
-			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name))
+			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name)).For(hosts.MachineKind.Kind, claim.Machine)
 	case apiServersAreDue(s) && !(rulesAreDue(s) && s.LastFailure.OfOperation(operations.SetAPIServers{})): // other nodes wait for the rules
 		return plan.Act("Admitting", "", operations.Do(operations.SetAPIServers{On: on(s), API: apiServers(s)}, "it lacks its cluster's current API servers"))
 	case rulesAreDue(s):

@@ -36,11 +36,11 @@ type Snapshot struct {
 	Abandoned  []corev1.Node
 	ThroughSSH bool
 	APIServers []hostsv1.APIServer
+	Losses     Losses
 }
 
 // Controller returns the controller for HostClusters.
 func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
-
 	return engine.Controller[Snapshot, hostsv1.HostClusterStatus]{
 		Name: "hostcluster", Kind: kind,
 		Inputs: []engine.Input{
@@ -64,6 +64,9 @@ func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
 				return fmt.Sprint(host.GetGeneration(), host.(*hostsv1.Host).Status.System.NodeAddress)
 			}),
 			engine.Watches(&hostsv1.HostMachine{}, forMachine).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }),
+			engine.Watches(&hostsv1.Host{}, clusterOfHost).WhenChanged(holder),
+			engine.ReadsUncached(&corev1.Secret{}),
+			engine.ReadsUncached(&clusterv1.Machine{}),
 			engine.WatchesWorkloadNodes(forNode),
 		},
 		Outputs: []engine.Output{engine.Writes(kind, "patch", "patch status"), engine.WritesWorkload(hosts.NodeKind, "delete")},
@@ -101,6 +104,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			holders := &hostsv1.HostMachineList{}
 			err = reader.List(ctx, holders, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy)
 			s.APIServers = hosts.APIServers(cluster.Name, all.Items, holders.Items)
+		}
+		if err == nil {
+			s.Losses, err = observeLosses(ctx, reader, cluster, all.Items)
 		}
 		return s, err
 	}

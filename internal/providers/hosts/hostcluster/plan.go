@@ -43,7 +43,7 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Act("DeletingNode", "", hosts.DeleteNodes(s.Cluster, s.Abandoned)...)
 	}
 	if provisioned(object) {
-		return plan.Converge(clusterv1.ProvisionedReason)
+		return planLosses(s)
 	}
 	if s.Cluster == nil {
 		return plan.Wait("WaitingForCluster", "no Cluster owns this HostCluster yet")

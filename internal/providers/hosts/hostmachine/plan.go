@@ -42,16 +42,19 @@ func decide(s Snapshot) plan.Decision {
 	case s.HostMachine.DeletionTimestamp != nil:
 		return planDeletion(s)
 	case s.Machine == nil:
-		return plan.Wait("WaitingForMachine", "no Machine owns this HostMachine yet")
+		return plan.Wait("WaitingForMachine", "no Machine owns this HostMachine "+lifecycle.Yet(s.HostMachine.Spec.ProviderID != ""))
 	case s.Machine.DeletionTimestamp != nil:
 		return planHandover(s)
 	case s.Cluster == nil:
-		return plan.Wait("WaitingForCluster", fmt.Sprintf("Cluster %s does not exist yet", s.Machine.Spec.ClusterName))
+		return lifecycle.WaitForCluster("WaitingForCluster", s.Machine.Spec.ClusterName, s.Machine, clusterv1.MachineFinalizer)
 	case s.Machine.Spec.Version == "":
 		return plan.Block("VersionMissing", fmt.Sprintf("Machine %s has no spec.version, so it is unknown what to install; set it", s.Machine.Name))
 	case !slices.Contains(s.HostMachine.Finalizers, hostsv1.MachineFinalizer):
 		return plan.Act("Claiming", "", plan.AddFinalizer(hosts.MachineKind, s.HostMachine, hostsv1.MachineFinalizer))
-	case !infrastructureProvisioned(s.Cluster) || hasHostCluster(s.Cluster) && s.HostCluster == nil:
+	case infrastructureProvisioned(s.Cluster) && hasHostCluster(s.Cluster) && s.HostCluster == nil: // the Cluster is blocked
+		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason, fmt.Sprintf("the HostCluster of Cluster %s does not exist any more", s.Cluster.Name)).
+			For(hostsv1.HostClusterKind, s.Cluster.Spec.InfrastructureRef.Name)
+	case !infrastructureProvisioned(s.Cluster):
 		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason, fmt.Sprintf("the infrastructure of Cluster %s is not provisioned yet", s.Cluster.Name))
 	case s.HostMachine.Spec.ProviderID == "":
 		return planClaim(s)
@@ -64,7 +67,8 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Act("Claiming", "", claimHost(s, s.Host, s.HostMachine.Spec.Claim.ID, "the host has recorded its assignment to the machine"))
 	case !holdsActiveClaim(s) || s.Progress != nil && s.Progress.ClaimID != s.HostMachine.Spec.Claim.ID:
 		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf(
-			"Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it", s.HostMachine.Spec.Claim.Host, s.Machine.Name))
+			"Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it", s.HostMachine.Spec.Claim.Host, s.Machine.Name)).
+			For(hostsv1.HostKind, s.HostMachine.Spec.Claim.Host)
 	}
 	if decided, needed := planRecovery(s); needed {
 		return decided

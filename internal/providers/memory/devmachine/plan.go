@@ -57,11 +57,11 @@ func decide(s Snapshot) plan.Decision {
 	}
 	switch {
 	case s.Machine == nil:
-		return plan.Wait("WaitingForMachine", "no Machine owns this DevMachine yet")
+		return plan.Wait("WaitingForMachine", "no Machine owns this DevMachine "+lifecycle.Yet(s.DevMachine.Spec.ProviderID != ""))
 	case s.Machine.DeletionTimestamp != nil:
 		return plan.Wait(clusterv1.DeletingReason, fmt.Sprintf("waiting for Machine %s, which is being deleted, to drain its Node", s.Machine.Name))
 	case s.Cluster == nil:
-		return plan.Wait("WaitingForCluster", fmt.Sprintf("Cluster %s does not exist yet", s.Machine.Spec.ClusterName))
+		return lifecycle.WaitForCluster("WaitingForCluster", s.Machine.Spec.ClusterName, s.Machine, clusterv1.MachineFinalizer)
 	case !ptr.Deref(s.Cluster.Status.Initialization.InfrastructureProvisioned, false):
 		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason, fmt.Sprintf("waiting for the infrastructure of Cluster %s", s.Cluster.Name))
 	case hosts.BootstrapSecret(s.Machine, s.DevMachine) == "":

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package credentials
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+)
+
+// HowToRestore names the copies of a pair that a running cluster has lost. A new pair would lock out the cluster's machines and Pods.
+func HowToRestore(purpose Purpose, config bootstrapv1.ClusterConfiguration) string {
+	folder := cmp.Or(config.CertificatesDir, "/etc/kubernetes/pki")
+	cert, key := "ca.crt", "ca.key"
+	switch purpose {
+	case EtcdCA:
+		cert, key = "etcd/ca.crt", "etcd/ca.key"
+	case FrontProxyCA:
+		cert, key = "front-proxy-ca.crt", "front-proxy-ca.key"
+	case ServiceAccount:
+		cert, key = "sa.pub", "sa.key"
+	}
+	files := fmt.Sprintf("%s as %s and %s as %s", path.Join(folder, cert), CertKey, path.Join(folder, key), KeyKey)
+	if purpose == ServiceAccount {
+		files += fmt.Sprintf(" (and %s as encryption.yaml, if it exists)", path.Join(folder, "slipway-encryption.yaml"))
+	}
+	return "restore it from a backup of the management cluster, or create it from a control-plane machine with " + files
+}
