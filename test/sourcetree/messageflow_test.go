@@ -41,7 +41,7 @@ type parsedMessage struct {
 	how  string
 }
 
-// function has what callers need to know of a function, and the state for working that out.
+// function has the effects of a function on messages, and the state of its analysis.
 type function struct {
 	// parses has the parameters in which it looks for words, and returns the origins of its first result.
 	parses, returns origins

@@ -13,9 +13,9 @@ import (
 )
 
 // unfinished lists the folders whose findings are only logged.
-var unfinished = []string{"cmd/", "internal/"}
+var unfinished = []string{"internal/controllers/", "internal/engine/workload/", "internal/forecast/", "internal/model/", "internal/operations/"}
 
-// readsForeignText reports whether a file may parse messages: those of the package foreign, and foreign.go in the two
+// readsForeignText reports whether a file may parse messages: each file of the package foreign, and foreign.go in the two
 // programs that are built without the rest of the tree.
 func readsForeignText(file string) bool {
 	alone := strings.HasPrefix(file, "internal/nodeagent/") || strings.HasPrefix(file, "internal/podnetwork/")

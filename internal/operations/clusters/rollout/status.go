@@ -67,7 +67,8 @@ func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
 	}
 	// The groups look complete until the class has changed them.
 	found := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.TopologyReconciledCondition)
-	if tree.Cluster.Spec.Topology.IsDefined() && (remainingTopology(tree.Cluster) == notObserved || diagnosis.TopologyFailed(*found)) {
+	unobserved := found == nil || found.ObservedGeneration < tree.Cluster.Generation
+	if tree.Cluster.Spec.Topology.IsDefined() && (unobserved || diagnosis.TopologyFailed(*found)) {
 		add("Topology", remainingTopology(tree.Cluster))
 		return steps
 	}
