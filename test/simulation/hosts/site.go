@@ -110,8 +110,11 @@ func referenceTo(kind schema.GroupVersionKind, name string) clusterv1.ContractVe
 	return clusterv1.ContractVersionedObjectReference{APIGroup: kind.Group, Kind: kind.Kind, Name: name}
 }
 
-// addHosts creates the Hosts that are missing.
+// addHosts creates the Hosts that are missing, and their key.
 func (s *site) addHosts() {
+	if s.Find(core.SecretKind, "key") == nil {
+		s.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "key"}, Type: corev1.SecretTypeSSHAuth})
+	}
 	for i, one := range s.center.servers {
 		if s.Find(hosts.HostKind, one.name) == nil {
 			s.create(&hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Name: one.name}, Spec: hostsv1.HostSpec{
