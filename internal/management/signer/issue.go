@@ -110,7 +110,7 @@ func (s *Signer) readCluster(ctx context.Context, key client.ObjectKey) (*worklo
 		text = s.Route(ctx, key, text)
 	}
 	if cluster.config, err = s.WorkloadConfig(text); err != nil {
-		return nil, fmt.Errorf("Secret %s has no usable kubeconfig yet; see: %s", kubeconfig.Name, cluster.why())
+		return nil, fmt.Errorf("Secret %s has no usable kubeconfig; see: %s", kubeconfig.Name, cluster.why())
 	}
 	if reference := object.Spec.InfrastructureRef; reference.Kind == hostsv1.HostClusterKind {
 		infrastructure := &hostsv1.HostCluster{}
