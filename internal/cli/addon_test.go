@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/clusters/upgrade"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -22,41 +23,49 @@ import (
 )
 
 func TestWaitsAndWhyRespectAddons(t *testing.T) {
-	const name, trouble = addons.ReadyCondition, "coredns has 0 of 2 Pods ready: Pod kube-system/dns on Node far: "
+	const name = addons.ReadyCondition
+	one := func(c metav1.Condition) []metav1.Condition { return []metav1.Condition{c} }
+	troubled := func(trouble addons.Trouble) []metav1.Condition {
+		trouble.Pod, trouble.Node, trouble.Cause = "dns", "far", "a cause"
+		view := addons.View{Read: true, DNSServed: true, Addons: []addons.Addon{{Name: addons.CoreDNS, Desired: 2, Ready: 1, Trouble: trouble}}}
+		all, _ := view.Conditions(addons.Circumstances{Now: time.Now()})
+		return all
+	}
 	forEachRecordedTree(t, func(t *testing.T, recorded string, tree clustertree.Tree, _ time.Time) {
 		why := func() remedy.Explanation {
 			return remedy.Advisor{Tree: tree}.Explain(clustertree.OfCluster(tree.Cluster))
 		}
 		others, before, problems := slices.Clip(tree.Cluster.Status.Conditions), why(), len(diagnosis.Problems(tree))
 		for _, c := range []struct {
-			condition metav1.Condition
-			done      bool
-			advice    string
+			conditions []metav1.Condition
+			done       bool
+			advice     string
 		}{
-			{conditions.True(name, "Ready", ""), true, ""},
-			{conditions.True(name, addons.UpgradePendingReason, ""), false, ""},
-			{conditions.Unknown(name, addons.ForbiddenReason, "forbidden"), true, ""},
-			{conditions.False(name, addons.StartingReason, "coredns is rolling out"), false, "get pods"},
-			{conditions.False(name, addons.NodeSilentReason, trouble), true, "describe node far"},
-			{conditions.False(name, addons.FailingReason, trouble+addons.ProbeFails), false, "logs dns"},
-			{conditions.False(name, addons.FailingReason, trouble+addons.ImageMissing), false, "delete pod dns"},
+			{one(conditions.True(name, "Ready", "")), true, ""},
+			{one(conditions.True(name, addons.UpgradePendingReason, "")), false, ""},
+			{one(conditions.Unknown(name, addons.ForbiddenReason, "forbidden")), true, ""},
+			{one(conditions.False(name, addons.StartingReason, "coredns is rolling out")), false, "get pods"},
+			{troubled(addons.Trouble{NodeSilent: true}), true, "describe node far"},
+			{troubled(addons.Trouble{Fault: addons.Unready}), false, "logs dns"},
+			{troubled(addons.Trouble{Fault: addons.NoImage}), false, "delete pod dns"},
 		} {
-			tree.Cluster.Status.Conditions = append(others, c.condition)
-			got, failing := why(), c.condition.Reason == addons.FailingReason
+			tree.Cluster.Status.Conditions = append(others, c.conditions...)
+			reason := c.conditions[0].Reason
+			got, failing := why(), reason == addons.FailingReason
 			stops := slices.ContainsFunc(creation.Problems(tree), func(p diagnosis.Problem) bool { return p.NeedsAction })
 			switch {
 			case len(diagnosis.Problems(tree)) != problems:
-				t.Errorf("%s concerns other waits", c.condition.Reason)
+				t.Errorf("%s concerns other waits", reason)
 			case recorded != "ready":
 				if (!failing || before.NeedsAction) && got.RootCause != before.RootCause {
 					t.Errorf("%s hides %s", got.RootCause, before.RootCause)
 				}
 			case diagnosis.AllDone(creation.Steps(tree)) != c.done || upgradeEnds(t, tree) != c.done || stops != failing:
-				t.Errorf("%s: steps %+v, stops %t, upgraded %t", c.condition.Reason, creation.Steps(tree), stops, upgradeEnds(t, tree))
+				t.Errorf("%s: steps %+v, stops %t, upgraded %t", reason, creation.Steps(tree), stops, upgradeEnds(t, tree))
 			case (addonsHint(*tree.Cluster) == "") != got.Ready:
-				t.Errorf("%s: the list of add-ons has the hint %q", c.condition.Reason, addonsHint(*tree.Cluster))
+				t.Errorf("%s: the list of add-ons has the hint %q", reason, addonsHint(*tree.Cluster))
 			case got.Ready != (c.advice == "") || got.NeedsAction != failing || !strings.Contains(fmt.Sprint(got.Next), c.advice):
-				t.Errorf("%s: %+v", c.condition.Reason, got)
+				t.Errorf("%s: %+v", reason, got)
 			}
 		}
 	})
@@ -69,8 +78,8 @@ func TestWhyNamesWorkersWithoutImages(t *testing.T) {
 		}
 		worker, status := tree.Machines[len(tree.Machines)-1], tree.ControlPlane.Object["status"].(map[string]any)
 		status["conditions"] = append(status["conditions"].([]any), map[string]any{
-			"type": addons.UpToDateCondition, "status": "False", "reason": "AddonImagesNotDelivered", "message": "on Machine " + worker.Name + ", gone",
-		})
+			"type": addons.UpToDateCondition, "status": "False", "reason": "AddonImagesNotDelivered", "message": "no images",
+		}, map[string]any{"type": addons.UndeliveredImages.Condition(facts.Subject{Kind: "Machine", Name: worker.Name}, "").Type, "status": "True"})
 		want := fmt.Sprintf("%s %s=%s", worker.Spec.InfrastructureRef.Name, addons.ImagesAnnotation, tree.ControlPlane.DesiredVersion())
 		for _, start := range []clustertree.Object{clustertree.OfCluster(tree.Cluster), clustertree.Of(tree.ControlPlane)} {
 			if got := (remedy.Advisor{Tree: tree}).Explain(start); !got.NeedsAction || len(got.Next) != 4 || !strings.HasSuffix(got.Next[3].Text, want) {

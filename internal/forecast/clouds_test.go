@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -275,7 +276,8 @@ func TestCloudNamesMissingPartsInTurn(t *testing.T) {
 	tree := c.tree(t)
 	conditions.Find(tree.Machines[3].Status.Conditions, clusterv1.ReadyCondition).Status = metav1.ConditionFalse
 	*conditions.Find(tree.Machines[3].Status.Conditions, clusterv1.NodeHealthyCondition) = conditions.False(
-		clusterv1.NodeHealthyCondition, clusterv1.NodeNotHealthyReason, "Node a "+string(nodestart.Network))
+		clusterv1.NodeHealthyCondition, clusterv1.NodeNotHealthyReason, "Node a waits for a Pod network")
+	tree.Machines[3].Status.Conditions = append(tree.Machines[3].Status.Conditions, nodestart.Network.Condition(facts.Subject{}, ""))
 	expectText(t, remedy.Advisor{Tree: tree}.Explain(clustertree.OfMachine(tree.Machines[3])).RootCause, "Pod network", "!shop")
 }
 

@@ -41,7 +41,7 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.ClusterStatus] {
 	if len(decided.Actions) == 0 {
 		_, controlPlaneRecheck := machinesReportingUpToDate(s, s.controlPlaneMachines)
 		_, workersRecheck := machinesReportingUpToDate(s, s.workers)
-		_, addonsRecheck := addonsCondition(s)
+		_, addonsRecheck := addonsConditions(s)
 		decided.Recheck = plan.Earliest(decided.Recheck, s.connectionGraceEnd, controlPlaneRecheck, workersRecheck, addonsRecheck, s.Kubeconfig.RenewAt)
 	}
 	return plan.New(decided, status(s, decided.Outcome))

@@ -51,9 +51,8 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 			parts = append(parts, expiring)
 		}
 	}
-	if ready, _ := addonsCondition(s); ready != nil {
-		parts = append(parts, *ready)
-	}
+	ofAddons, _ := addonsConditions(s)
+	parts = append(parts, ofAddons...)
 	parts = append(parts, admissionCondition(s)...)
 	parts = append(parts, fieldsIgnoredCondition(s)...)
 	parts = append([]metav1.Condition{availableCondition(s, parts)}, parts...)

@@ -29,14 +29,14 @@ func runsPods(s Snapshot) bool {
 		})
 }
 
-// addonsCondition returns nil for a cluster without the condition.
-func addonsCondition(s state) (_ *metav1.Condition, recheck time.Time) {
+// addonsConditions returns AddonsReady with its facts; nil for a cluster without the condition.
+func addonsConditions(s state) (_ []metav1.Condition, recheck time.Time) {
 	last := conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition)
 	switch {
-	case s.deleting || !runsPods(s.Snapshot):
+	case s.deleting || !runsPods(s.Snapshot), s.Addons == nil && last == nil:
 		return nil, recheck
 	case s.Addons == nil, !s.Addons.Read && last != nil && (s.Connection.Connected || !s.connectionGraceEnd.IsZero()):
-		return last, recheck // a restart of the controllers costs no write
+		return append([]metav1.Condition{*last}, addons.FactsIn(s.Cluster.Status.Conditions)...), recheck // a restart of the controllers costs no write
 	}
 	c := addons.Circumstances{Now: s.Now, NotReadySince: s.Now, Report: addons.ReportOf(s.Cluster), Expected: expectedAddons(s)}
 	if last != nil && last.Status == metav1.ConditionFalse {
@@ -51,8 +51,7 @@ func addonsCondition(s state) (_ *metav1.Condition, recheck time.Time) {
 			c.Behind = append(c.Behind, addon.Name)
 		}
 	}
-	condition, recheck := s.Addons.Condition(c)
-	return &condition, recheck
+	return s.Addons.Conditions(c)
 }
 
 // expectedAddons returns the add-ons whose absence is a fault.

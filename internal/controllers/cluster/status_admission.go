@@ -32,9 +32,9 @@ func admissionCondition(s state) []metav1.Condition {
 	switch last := conditions.Find(s.Cluster.Status.Conditions, podadmission.Condition); {
 	case s.Addons == nil:
 	case s.Webhook == nil && last != nil: // a restart of the controllers costs no write
-		return []metav1.Condition{*last}
+		return append([]metav1.Condition{*last}, podadmission.FactsIn(s.Cluster.Status.Conditions)...)
 	case s.Webhook != nil && s.Webhook.Name != "":
-		return []metav1.Condition{s.Webhook.Refusal()}
+		return s.Webhook.Refusal()
 	}
 	return nil
 }

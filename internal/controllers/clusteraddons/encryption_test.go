@@ -49,7 +49,7 @@ func TestStepsOfEncryption(t *testing.T) {
 		"running without image":     {agents: Agents{Exist: true, MissingImage: "no image"}, want: " Lacking no image"},
 		"one has no key":            {agents: running(optional), a: optional, want: "optional Changing the agent of Node b has yet to switch"},
 		"one has no module":         {agents: running(optional), a: optional, b: optional, problem: "no module", want: "optional Lacking Node b: no module"},
-		"one has not heard":         {agents: running(optional), a: optional, b: optional, problem: addons.WaitsForOthers, want: "optional Changing Node b"},
+		"one has not heard":         {agents: running(optional), a: optional, b: optional, problem: waitsForOthers, want: "optional Changing Node b"},
 		"rolled back":               {agents: Agents{Exist: true, Mode: optional, Outdated: true}, a: optional, b: required, want: "required Changing"},
 		"rolled back to plain text": {agents: running(""), a: required, b: required, want: "required Changing"},
 		"given up without an image": {unwanted: true, agents: Agents{Exist: true, Mode: optional, Outdated: true}, want: " Changing"},
@@ -122,3 +122,5 @@ func TestRightNeedsItsPolicy(t *testing.T) {
 		t.Error("the right stays without the policy's binding")
 	}
 }
+
+const waitsForOthers = "it waits for the other nodes"

@@ -154,7 +154,7 @@ func planAddon(s Snapshot, name string) step {
 	case found.ImagesUnknown:
 		return waitIn(addons.Queued, "", startRecheck)
 	case found.MissingImage != "":
-		return waitIn(addons.Lacking, found.MissingImage, waitRecheck)
+		return step{entry: addons.Entry{State: addons.Lacking, Detail: found.MissingImage, NoImage: true}, recheck: waitRecheck}
 	case name == addons.Policies:
 		return a.install(a.manifestOf(name))
 	case name != addons.LoadBalancer:

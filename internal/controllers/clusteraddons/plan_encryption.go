@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // keysRecheck is for the annotations of Nodes, which cause no events.
@@ -139,7 +140,9 @@ func beginEncryption(s Snapshot) encryption {
 	case len(podRanges(s)) == 0:
 		return wait(addons.Lacking, "it needs the range of Pods; set spec.clusterNetwork.pods of the Cluster", 0)
 	case found.Agents.MissingImage != "":
-		return wait(addons.Lacking, found.Agents.MissingImage, waitRecheck)
+		lacking := wait(addons.Lacking, found.Agents.MissingImage, waitRecheck)
+		lacking.entry.NoImage = true
+		return lacking
 	case isNew:
 		return encryption{step: waitIn(addons.Changing, "", keysRecheck), mode: addons.EncryptionRequired}
 	}
@@ -151,7 +154,7 @@ func awaitNodes(s Snapshot, modes ...string) step {
 	var behind, waiting string
 	for _, node := range s.Nodes {
 		switch published := addons.WireGuardOf(&node); {
-		case published.Problem == addons.WaitsForOthers:
+		case foreign.AgentWaitsForOthers(published.Problem):
 			waiting = cmp.Or(waiting, "Node "+node.Name+" has yet to hear from all others")
 		case published.Problem != "":
 			return waitIn(addons.Lacking, fmt.Sprintf("Node %s: %s", node.Name, addons.Excerpt(published.Problem)), waitRecheck)

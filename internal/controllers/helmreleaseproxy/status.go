@@ -10,8 +10,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 func status(s Snapshot, outcome plan.Outcome) helmv1.HelmReleaseProxyStatus {
@@ -26,12 +28,14 @@ func status(s Snapshot, outcome plan.Outcome) helmv1.HelmReleaseProxyStatus {
 		result.Status, result.Revision = s.State.Status, int32(s.State.Revision)
 		available = conditions.True(helmv1.ClusterAvailableCondition, clusterv1.AvailableReason, "")
 	}
+	timedOut := outcome.Reason == helmv1.HelmInstallOrUpgradeFailedReason && s.Job != nil && s.Job.Failed() && foreign.HelmTimedOut(s.Job.Err.Message)
 	paused, why := s.paused()
 	// Neither a pause nor a new process changes the release.
 	if last := charts.Readiness(release); last != nil && (paused || s.Connecting) && release.DeletionTimestamp == nil {
 		available = ptr.Deref(conditions.Find(release.Status.Conditions, helmv1.ClusterAvailableCondition), available)
 		if last.Reason != helmv1.HelmReleasePendingReason {
 			ready = *last
+			_, timedOut = charts.TimedOut.First(release.Status.Conditions)
 		}
 	}
 	deployed := ready
@@ -39,6 +43,10 @@ func status(s Snapshot, outcome plan.Outcome) helmv1.HelmReleaseProxyStatus {
 	// A move waits for Paused, and must not begin while Helm runs.
 	result.Conditions = conditions.Update(release.Status.Conditions, release.Generation, s.Now,
 		ready, deployed, available, lifecycle.PausedCondition(paused && !s.Job.Running(), why))
+	if timedOut {
+		fact := charts.TimedOut.Condition(facts.Subject{}, "")
+		result.Conditions = append(result.Conditions, conditions.Update(release.Status.Conditions, release.Generation, s.Now, fact)...)
+	}
 	return result
 }
 

@@ -40,7 +40,8 @@ func nodeStateUnknown(machine *clusterv1.Machine) bool {
 		return true
 	}
 	node := conditions.Find(machine.Status.Conditions, clusterv1.NodeHealthyCondition)
-	return machine.Spec.ProviderID != "" && (node == nil || node.Reason != clusterv1.NodeDoesNotExistReason && len(nodestart.WaitsIn(node.Message)) == 0)
+	return machine.Spec.ProviderID != "" &&
+		(node == nil || node.Reason != clusterv1.NodeDoesNotExistReason && len(nodestart.WaitsIn(machine.Status.Conditions)) == 0)
 }
 
 // waitForMachine needs a recheck, because it also depends on Secrets, which are not watched.

@@ -4,14 +4,14 @@ package kubeadmcontrolplane
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -20,6 +20,8 @@ const (
 	imagesTimeout = 5 * time.Minute
 	// imagesRecheck and lateImagesRecheck replace a watch of the workers' infrastructure.
 	imagesRecheck, lateImagesRecheck = 2 * time.Second, 15 * time.Second
+	// namedWithoutImages limits the Machines in the status.
+	namedWithoutImages = 3
 )
 
 // waitForAddonImages keeps the running add-ons until the workers can start the new ones. The old versions continue to work, so time
@@ -29,10 +31,10 @@ func waitForAddonImages(s *state) *plan.Decision {
 		return nil
 	}
 	message := fmt.Sprintf("kube-proxy and CoreDNS follow when the images of %s are on Machine %s",
-		s.ControlPlane.Spec.Version, plan.JoinFirst(s.Addons.WithoutImages, 3, ", "))
+		s.ControlPlane.Spec.Version, plan.JoinFirst(s.Addons.WithoutImages, namedWithoutImages, ", "))
 	last := conditions.Find(s.ControlPlane.Status.Conditions, addons.UpToDateCondition)
 	if last != nil && s.Now.Sub(last.LastTransitionTime.Time) >= imagesTimeout {
-		return new(plan.Block("AddonImagesNotDelivered", message).RecheckAt(s.Now.Add(lateImagesRecheck)))
+		return new(plan.Block(addons.ImagesNotDeliveredReason, message).RecheckAt(s.Now.Add(lateImagesRecheck)))
 	}
 	return new(plan.Wait(addons.WaitingForImagesReason, message).RecheckAt(s.Now.Add(imagesRecheck)))
 }
@@ -40,11 +42,19 @@ func waitForAddonImages(s *state) *plan.Decision {
 // lacksRunningImage reports whether a node cannot get the present kube-proxy or CoreDNS. Workers that join after the upgrade of the
 // control plane have only the new images, and a rollout moves the workloads to them.
 func lacksRunningImage(s *state) bool {
-	ready := conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition)
-	return ready != nil && slices.ContainsFunc(strings.Split(ready.Message, "; "), func(part string) bool {
-		ofKubeadm := strings.HasPrefix(part, addons.KubeProxy) || strings.HasPrefix(part, addons.CoreDNS)
-		return ofKubeadm && strings.HasPrefix(addons.TroubleIn(part).Cause, addons.ImageMissing)
-	})
+	_, lacks := addons.RunningImageMissing.First(s.Cluster.Status.Conditions)
+	return lacks
+}
+
+// undeliveredImages returns a fact for each Machine that the condition names, once it needs action.
+func undeliveredImages(s *state, upToDate metav1.Condition) (list []metav1.Condition) {
+	if upToDate.Reason != addons.ImagesNotDeliveredReason {
+		return nil
+	}
+	for _, name := range s.Addons.WithoutImages[:min(len(s.Addons.WithoutImages), namedWithoutImages)] {
+		list = append(list, addons.UndeliveredImages.Condition(facts.Subject{Kind: clusterv1.MachineKind, Name: name}, ""))
+	}
+	return list
 }
 
 // addonsUpToDateCondition is nil unless the add-ons wait or are blocked.

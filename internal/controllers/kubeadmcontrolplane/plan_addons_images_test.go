@@ -78,10 +78,13 @@ func TestAddonsWaitForImages(t *testing.T) {
 	if late := updateAddons(s); late.Outcome.Kind != plan.Blocked || addonsUpToDateCondition(s, late.Outcome).Reason != "AddonImagesNotDelivered" {
 		t.Errorf("after a failed delivery: %+v", late)
 	}
+	if named := addons.UndeliveredImages.In(undeliveredImages(s, *addonsUpToDateCondition(s, plan.Outcome{}))); len(named) != 2 || named[1].Subject.Name != "host" {
+		t.Errorf("the facts name %v", named)
+	}
 	for name, waits := range map[string]bool{addons.Network: true, addons.MetricsServer: true, addons.KubeProxy: false, addons.CoreDNS: false} {
-		failing := addons.Addon{Name: name, Desired: 1, Trouble: addons.Trouble{Pod: "p", Node: "new", Cause: addons.ImageMissing + " old"}}
-		ready, _ := addons.View{Read: true, Addons: []addons.Addon{failing}}.Condition(addons.Circumstances{Now: s.Now})
-		if s.Cluster.Status.Conditions = []metav1.Condition{ready}; (len(updateAddons(s).Actions) == 0) != waits {
+		failing := addons.Addon{Name: name, Desired: 1, Trouble: addons.Trouble{Pod: "p", Node: "new", Fault: addons.NoImage, Cause: "no image"}}
+		s.Cluster.Status.Conditions, _ = addons.View{Read: true, Addons: []addons.Addon{failing}}.Conditions(addons.Circumstances{Now: s.Now})
+		if (len(updateAddons(s).Actions) == 0) != waits {
 			t.Errorf("a new worker lacks the image of %s: %+v", name, updateAddons(s))
 		}
 	}

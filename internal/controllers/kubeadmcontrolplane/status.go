@@ -52,7 +52,7 @@ func status(s *state, outcome plan.Outcome) controlplanev1.KubeadmControlPlaneSt
 		wanted = append(wanted, etcdClusterHealthyCondition(s))
 	}
 	if behind := addonsUpToDateCondition(s, outcome); behind != nil {
-		wanted = append(wanted, *behind)
+		wanted = append(append(wanted, *behind), undeliveredImages(s, *behind)...)
 	}
 	if low := etcdSpaceLowCondition(s); low != nil {
 		wanted = append(wanted, *low)

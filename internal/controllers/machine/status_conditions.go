@@ -32,6 +32,7 @@ func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
 		parts = append(parts, *upToDate)
 	}
 	parts = append(parts, readyCondition(s, parts))
+	parts = append(parts, startFacts(s)...)
 	next := conditions.Update(observed, s.Machine.Generation, s.Now, parts...)
 	return append(next, conditions.Update(observed, s.Machine.Generation, s.Now, availableCondition(s, next))...)
 }

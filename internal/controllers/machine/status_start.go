@@ -25,16 +25,29 @@ func hasNameOrAddress(machine *clusterv1.Machine, node *corev1.Node) bool {
 	})
 }
 
+// showsStart is false in a normal start for a Node that may be that of another Machine. Those come and go.
+func showsStart(s state) bool {
+	return s.Start != nil && (s.Node.Value != nil || s.Start.IsSlow(s.Now) || hasNameOrAddress(s.Machine, s.Start.Node))
+}
+
+// startFacts go with the message of withStart.
+func startFacts(s state) (stated []metav1.Condition) {
+	if keepsLastNodeConditions(s) {
+		return nodestart.FactsIn(s.Machine.Status.Conditions)
+	}
+	if showsStart(s) {
+		_, _, stated = s.Start.Explain(s.Now)
+	}
+	return stated
+}
+
 // withStart names a missing cloud controller or Pod network in a condition about the Node. It keeps the status, on which health checks act.
 func withStart(s state, condition metav1.Condition) metav1.Condition {
-	if s.Start == nil {
+	if !showsStart(s) {
 		return condition
 	}
-	reason, message := s.Start.Explain(s.Now)
+	reason, message, _ := s.Start.Explain(s.Now)
 	if s.Node.Value == nil {
-		if !s.Start.IsSlow(s.Now) && !hasNameOrAddress(s.Machine, s.Start.Node) {
-			return condition // in a normal start, the Nodes of other Machines come and go
-		}
 		reason = cmp.Or(reason, nodestart.WaitingReason)
 	}
 	condition.Reason = cmp.Or(reason, condition.Reason)

@@ -139,8 +139,9 @@ func (r addonReader) withTrouble(ctx context.Context, addon addons.Addon, select
 	case at < 0 || trouble.NodeSilent || pods.Items[at].DeletionTimestamp != nil:
 	case trouble.Cause == "" && time.Since(trouble.Since) >= addons.QuietPeriod/2:
 		trouble.Cause = r.currentWarning(ctx, &pods.Items[at])
-	case trouble.Cause == addons.ProbeFails && addon.Name == addons.Network && !slices.ContainsFunc(pods.Items[at].Status.ContainerStatuses, justStarted):
-		trouble.Cause = r.networkProblem(ctx, trouble.Pod)
+		trouble.Fault = addons.KubeletFault(trouble.Pod, trouble.Cause)
+	case trouble.Fault == addons.Unready && addon.Name == addons.Network && !slices.ContainsFunc(pods.Items[at].Status.ContainerStatuses, justStarted):
+		*trouble = r.withAnswer(ctx, *trouble)
 	}
 	return addon, nil
 }
@@ -164,27 +165,24 @@ func (r addonReader) currentWarning(ctx context.Context, object metav1.Object) s
 	return addons.Excerpt(last.Message)
 }
 
-// networkProblem returns the answer to the readiness probe, of which the kubelet reports only the status code. It is never stored, so
+// withAnswer adds the answer to the readiness probe, of which the kubelet reports only the status code. It is never stored, so
 // a dead agent has no report.
-func (r addonReader) networkProblem(ctx context.Context, pod string) string {
+func (r addonReader) withAnswer(ctx context.Context, trouble addons.Trouble) addons.Trouble {
 	ctx, cancel := context.WithTimeout(ctx, networkHealthTimeout)
 	defer cancel()
-	response, err := httpGet(ctx, r.link.podTransport(ctx, pod, networkHealthPort), "http://localhost/readyz")
+	response, err := httpGet(ctx, r.link.podTransport(ctx, trouble.Pod, networkHealthPort), "http://localhost/readyz")
 	if err != nil {
-		return addons.ProbeFails
+		return trouble
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<10))
 	switch answer := addons.Excerpt(string(text)); {
 	case response.StatusCode == http.StatusOK: // the kubelet has yet to notice
-		return ""
-	case err != nil || response.StatusCode != http.StatusServiceUnavailable || answer == "":
-		return addons.ProbeFails
-	case addons.IsReport(answer):
-		return answer
-	default:
-		return addons.ProbeFails + ": " + answer
+		trouble.Fault, trouble.Cause = "", ""
+	case err == nil && response.StatusCode == http.StatusServiceUnavailable && answer != "":
+		return trouble.WithAnswer(answer)
 	}
+	return trouble
 }
 
 // podTransport sends each request to a port of a Pod in kube-system, whatever its URL names.

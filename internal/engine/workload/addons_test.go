@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 
@@ -77,8 +78,10 @@ func TestAddonsAreFollowed(t *testing.T) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "a", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 	eventually.NoError(t, "the Pod runs", func() error { return direct.Status().Update(ctx, pod) })
 	await("the answer of the probe", func(a addons.Addon) bool { return a.Trouble.Cause == addons.ProbeFails+": no route" })
-	answer.Store(addons.DNSFails + "silence")
-	await("the report", func(a addons.Addon) bool { return a.Trouble.Cause == answer.Load() })
+	answer.Store("DNS fails: silence")
+	await("the report", func(a addons.Addon) bool {
+		return a.Trouble.Cause == answer.Load() && a.Trouble.Fault == foreign.DNSFails
+	})
 	agent.Close()
 	await("the end of a dead agent's report", func(a addons.Addon) bool { return a.Trouble.Cause == addons.ProbeFails })
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // admissionTimeout is longer than the longest timeout of a webhook.
@@ -90,7 +91,7 @@ func (l *link) tryPod(ctx context.Context) (podadmission.Webhook, error) {
 	if !errors.As(err, &refusal) {
 		return podadmission.Webhook{}, err
 	}
-	if uncalled := podadmission.Uncalled(refusal.Error()); uncalled != "" {
+	if uncalled := foreign.UncalledWebhook(refusal); uncalled != "" {
 		return findWebhook(ctx, l.client, uncalled), nil
 	}
 	return podadmission.Webhook{}, nil

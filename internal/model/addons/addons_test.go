@@ -46,7 +46,11 @@ func TestCondition(t *testing.T) {
 		"stopped, and old": {[]Addon{silent}, Circumstances{Behind: []string{KubeProxy}}, StartingReason, "", 0},
 	} {
 		c.Now = now
-		got, recheck := View{Read: true, Addons: c.addons}.Condition(c.Circumstances)
+		all, recheck := View{Read: true, Addons: c.addons}.Conditions(c.Circumstances)
+		got := all[0]
+		if named := FindingIn(all).Pod != ""; named != strings.Contains(got.Message, "Pod kube-system/p") || got.Reason == StartingReason && !named && len(all) > 1 {
+			t.Errorf("%s: the facts differ from the message: %v", name, all)
+		}
 		if got.Reason != c.reason || !strings.HasSuffix(got.Message, c.end) || max(recheck.Sub(now), 0) != c.recheck {
 			t.Errorf("%s: %s: %s, recheck at %s", name, got.Reason, got.Message, recheck)
 		}
@@ -70,13 +74,16 @@ func TestOldPodsAreNotComplete(t *testing.T) {
 
 func TestWorst(t *testing.T) {
 	nodes := map[string]*corev1.Node{"up": {}, "down": decode[corev1.Node](t, "status: {conditions: [{type: Ready, status: Unknown}]}")}
-	for state, want := range map[string]string{
-		"{running: {}}":                          ProbeFails,
-		"{waiting: {reason: ContainerCreating}}": "",
-		"{waiting: {reason: ErrImagePull}}":      ImageMissing + " i",
-		"{waiting: {reason: ImagePullBackOff}}":  ImageMissing + " i",
-		"{waiting: {reason: Other, message: m}}": "Other: m",
-		`{waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 1, message: "a\nb\n"}}`: "container c exits with code 1 (b)",
+	for state, want := range map[string]Trouble{
+		"{running: {}}":                                    {Fault: Unready, Cause: ProbeFails},
+		"{waiting: {reason: ContainerCreating}}":           {},
+		"{waiting: {reason: ErrImagePull}}":                {Fault: NoImage, Cause: ImageMissing + " i"},
+		"{waiting: {reason: ImagePullBackOff}}":            {Fault: NoImage, Cause: ImageMissing + " i"},
+		"{waiting: {reason: Other, message: m}}":           {Cause: "Other: m"},
+		"{terminated: {exitCode: 137, reason: OOMKilled}}": {Fault: Crashes, Cause: "container c exits with code 137 (OOMKilled)"},
+		`{waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 1, message: "a\nb\n"}}`: {
+			Fault: Exits, Cause: "container c exits with code 1 (b)",
+		},
 	} {
 		var pods []corev1.Pod
 		for _, node := range []string{"deleted", "down", "up"} {
@@ -84,17 +91,22 @@ func TestWorst(t *testing.T) {
 			pod.Name, pod.Spec.NodeName = node, node
 			pods = append(pods, *pod)
 		}
-		if got := Worst(pods, func(name string) *corev1.Node { return nodes[name] }); got.Pod != "up" || got.Cause != want {
+		if got := Worst(pods, func(name string) *corev1.Node { return nodes[name] }); got.Pod != "up" || got.Cause != want.Cause || got.Fault != want.Fault {
 			t.Errorf("%s: %+v", state, got)
 		}
 	}
 }
 
-func FuzzTroubleIn(f *testing.F) {
+func FuzzAnswerOfAgent(f *testing.F) {
 	f.Add(": Pod kube-system/other on Node x: \xff\n")
-	f.Fuzz(func(t *testing.T, cause string) {
-		text := Trouble{Pod: "p-1", Node: "n.example", Cause: Excerpt(cause)}.text()
-		if got := TroubleIn(text); got.Pod != "p-1" || got.Node != "n.example" || !utf8.ValidString(text) || strings.Contains(text, "\n") {
+	f.Add("Pods are cut off: the nftables chain ip filter FORWARD has the policy drop")
+	f.Add("Pods are cut off: the nftables chain ip a;b $(c) has the policy drop")
+	f.Fuzz(func(t *testing.T, answer string) {
+		agent := Addon{Name: Network, Desired: 1, Trouble: Trouble{Pod: "p-1", Node: "n.example"}.WithAnswer(Excerpt(answer))}
+		all, _ := View{Read: true, DNSServed: true, Addons: []Addon{agent}}.Conditions(Circumstances{Now: time.Now()})
+		got, text := FindingIn(all), all[0].Message
+		if got.Pod != "p-1" || got.Node != "n.example" || got.Fault != agent.Trouble.Fault || strings.ContainsAny(got.Obstacle, ";$'\"`{}") ||
+			!utf8.ValidString(text) || strings.Contains(text, "\n") {
 			t.Errorf("%q: %+v", text, got)
 		}
 	})

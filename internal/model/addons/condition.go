@@ -5,7 +5,6 @@ package addons
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +43,8 @@ const (
 	ForbiddenReason = "AddonsNotReadable"
 	// WaitingForImagesReason: workers do not have the new images of the add-ons yet.
 	WaitingForImagesReason = "WaitingForAddonImages"
+	// ImagesNotDeliveredReason: they have lacked them for minutes.
+	ImagesNotDeliveredReason = "AddonImagesNotDelivered"
 )
 
 const (
@@ -68,44 +69,56 @@ type Circumstances struct {
 	Report Report
 }
 
-// Condition returns ReadyCondition, and the time at which it changes without an event.
-func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck time.Time) {
+// Conditions returns ReadyCondition followed by its facts, and the time at which they change without an event.
+func (v View) Conditions(c Circumstances) (_ []metav1.Condition, recheck time.Time) {
 	switch {
 	case v.Forbidden:
-		return conditions.Unknown(ReadyCondition, ForbiddenReason, v.Err), recheck
+		return []metav1.Condition{conditions.Unknown(ReadyCondition, ForbiddenReason, v.Err)}, recheck
 	case !v.Read || v.Err != "":
-		return conditions.Unknown(ReadyCondition, clusterv1.InspectionFailedReason, cmp.Or(v.Err, "the add-ons have not been read yet")), recheck
+		return []metav1.Condition{conditions.Unknown(ReadyCondition, clusterv1.InspectionFailedReason, cmp.Or(v.Err, "the add-ons have not been read yet"))}, recheck
 	case len(v.Addons)+len(c.Report.Addons) == 0:
-		return conditions.True(ReadyCondition, NoneReason, ""), recheck
+		return []metav1.Condition{conditions.True(ReadyCondition, NoneReason, "")}, recheck
 	}
 	f := v.findings(c)
-	message := strings.Join(slices.Concat(f.absent, f.failing, f.down, f.reported, f.starting, f.silent), "; ")
+	ready := f.condition(c)
+	return append([]metav1.Condition{ready}, factsOf(ready.Reason, f.all())...), f.recheck
+}
+
+func (f *findings) all() []Finding {
+	return slices.Concat(f.absent, f.failing, f.down, f.reported, f.starting, f.silent)
+}
+
+func (f *findings) condition(c Circumstances) metav1.Condition {
+	var parts []string
+	for _, found := range f.all() {
+		parts = append(parts, found.text)
+	}
+	message := strings.Join(parts, "; ")
 	if f.withoutDNS {
 		message = dnsDown + message
 	}
-	recheck = f.recheck
 	switch {
 	case len(f.absent) > 0, len(f.down) > 0 && len(f.failing) == 0:
-		return conditions.False(ReadyCondition, NotServingReason, message), recheck
+		return conditions.False(ReadyCondition, NotServingReason, message)
 	case len(f.failing) > 0:
-		return conditions.False(ReadyCondition, FailingReason, message), recheck
+		return conditions.False(ReadyCondition, FailingReason, message)
 	case len(f.reported) > 0:
-		return conditions.False(ReadyCondition, NetworkFailingReason, message), recheck
+		return conditions.False(ReadyCondition, NetworkFailingReason, message)
 	case len(f.starting) > 0, len(f.silent) > 0 && len(c.Behind) > 0:
-		return conditions.False(ReadyCondition, StartingReason, message), recheck
+		return conditions.False(ReadyCondition, StartingReason, message)
 	case len(f.silent) > 0:
-		return conditions.False(ReadyCondition, NodeSilentReason, message), recheck
+		return conditions.False(ReadyCondition, NodeSilentReason, message)
 	case len(c.Behind) > 0:
-		return conditions.True(ReadyCondition, UpgradePendingReason, "the control plane has yet to upgrade "+strings.Join(c.Behind, " and ")), recheck
+		return conditions.True(ReadyCondition, UpgradePendingReason, "the control plane has yet to upgrade "+strings.Join(c.Behind, " and "))
 	case len(c.Report.In(Lacking)) > 0:
-		return conditions.True(ReadyCondition, LackingReason, c.Report.Summary()), recheck
+		return conditions.True(ReadyCondition, LackingReason, c.Report.Summary())
 	}
-	return conditions.True(ReadyCondition, clusterv1.ReadyReason, c.Report.Summary()), recheck
+	return conditions.True(ReadyCondition, clusterv1.ReadyReason, c.Report.Summary())
 }
 
 // findings are the parts of a message, in its order.
 type findings struct {
-	absent, failing, down, reported, starting, silent []string
+	absent, failing, down, reported, starting, silent []Finding
 
 	withoutDNS bool
 	recheck    time.Time
@@ -128,12 +141,12 @@ func (v View) findings(c Circumstances) (f findings) {
 	if len(f.absent) > 0 && f.before(c.Now, c.NotReadySince.Add(patience)) {
 		f.absent, f.starting = nil, f.absent
 	}
-	f.withoutDNS = slices.ContainsFunc(f.absent, func(part string) bool { name, _ := SubjectOf(part); return name == CoreDNS || name == DNSService })
+	f.withoutDNS = slices.ContainsFunc(f.absent, func(found Finding) bool { return found.Addon == CoreDNS || found.Addon == DNSService })
 	dns, _ := v.find(CoreDNS)
 	noDNS, confirmed, basicsStart := !v.DNSServed && (dns.Ready == 0 || v.DNSAbsence != ""), false, false
 	for _, addon := range slices.Concat(v.Addons, c.Report.pending(v)) {
-		since, cause := latest(addon.Trouble.Since, c.NotReadySince), addon.Trouble.Cause
-		list, text, allDNS := &f.starting, addon.progress()+addon.Trouble.text(), addon.Name == CoreDNS && noDNS
+		since, fault := latest(addon.Trouble.Since, c.NotReadySince), addon.Trouble.Fault
+		list, shown, allDNS := &f.starting, addon.Trouble, addon.Name == CoreDNS && noDNS
 		switch {
 		case addon.Complete():
 			continue
@@ -141,24 +154,24 @@ func (v View) findings(c Circumstances) (f findings) {
 			list = &f.down
 		case addon.Trouble.NodeSilent:
 			list = &f.silent
-		case addon.Name == Network && strings.HasPrefix(cause, DNSFails) && noDNS: // only a symptom, or DNS was removed on purpose
+		case addon.Name == Network && fault.ofDNS() && noDNS: // only a symptom, or DNS was removed on purpose
 			confirmed = true
 			continue
-		case addon.Name == Network && IsReport(cause): // the agent and the kubelet have waited already
+		case addon.Name == Network && fault.reported(): // the agent and the kubelet have waited already
 			list = &f.reported
 		case f.before(c.Now, since.Add(QuietPeriod)):
-			text = addon.progress()
-		case allDNS && addon.Trouble.Crashes() && !basicsStart:
+			shown = Trouble{}
+		case allDNS && (fault == Exits || fault == Crashes) && !basicsStart:
 			list = &f.failing
 		case addon.Name != Network && addon.Name != KubeProxy && (c.NodesPending || basicsStart || len(f.reported) > 0):
-			text = addon.progress()
-		case !f.before(c.Now, since.Add(gracePeriod)) && cause != "":
+			shown = Trouble{}
+		case !f.before(c.Now, since.Add(gracePeriod)) && addon.Trouble.Cause != "":
 			list = &f.failing
 		}
 		if allDNS && confirmed && list == &f.starting {
-			list, text = &f.down, addon.progress()+addon.Trouble.text()
+			list, shown = &f.down, addon.Trouble
 		}
-		*list = append(*list, text)
+		*list = append(*list, Finding{Addon: addon.Name, Trouble: shown, text: addon.progress() + shown.describe()})
 		f.withoutDNS = f.withoutDNS || allDNS && (list == &f.down || list == &f.failing)
 		basicsStart = basicsStart || list == &f.starting && slices.Contains(Names, addon.Name)
 	}
@@ -172,7 +185,7 @@ func (a Addon) progress() string {
 	return fmt.Sprintf("%s has %d of %s ready", a.Name, a.Ready, plan.Pluralize(int(a.Desired), "Pod", "Pods"))
 }
 
-func (t Trouble) text() string {
+func (t Trouble) describe() string {
 	switch {
 	case t.Pod == "" && t.Cause == "":
 		return ""
@@ -187,13 +200,3 @@ func (t Trouble) text() string {
 }
 
 const nodeSilent = "the Node does not report"
-
-var namedPod = regexp.MustCompile(`: Pod [-a-z]+/([a-z0-9][-.a-z0-9]*)(?: on Node ([a-z0-9][-.a-z0-9]*))?: ([^;]*)`)
-
-// TroubleIn returns the first Pod that a message of the condition names; zero if there is none.
-func TroubleIn(message string) Trouble {
-	if match := namedPod.FindStringSubmatch(message); match != nil {
-		return Trouble{Pod: match[1], Node: match[2], Cause: match[3], NodeSilent: match[3] == nodeSilent}
-	}
-	return Trouble{}
-}

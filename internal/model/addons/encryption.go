@@ -28,9 +28,6 @@ const (
 	EncryptionRequired = "required"
 )
 
-// WaitsForOthers is the Problem of a Node that has none of its own.
-const WaitsForOthers = "it waits for the other nodes"
-
 // Reported are the names in a Report.
 var Reported = append(slices.Clone(All), Encryption)
 

@@ -4,24 +4,11 @@ package addons
 
 import (
 	"slices"
-	"strings"
 )
 
 // IsOutage selects the reasons of ReadyCondition that applications notice.
 func IsOutage(reason string) bool {
 	return reason == FailingReason || reason == NotServingReason || reason == NetworkFailingReason
-}
-
-// Beginnings of the reports of the Pod network's agent.
-const (
-	ServicesFail = "Services fail: "
-	DNSFails     = "DNS fails: "
-	PodsCutOff   = "Pods are cut off: "
-)
-
-// IsReport distinguishes the result of an agent's checks from a fault of the agent.
-func IsReport(cause string) bool {
-	return strings.HasPrefix(cause, ServicesFail) || strings.HasPrefix(cause, DNSFails) || strings.HasPrefix(cause, PodsCutOff)
 }
 
 // DNSService is the name of CoreDNS's Service, and the value of the label k8s-app on its Pods.
@@ -33,16 +20,24 @@ const dnsDown = "DNS is down; "
 // Absence is the state of an add-on for which Kubernetes will start no Pod, or of a Service that will get none.
 type Absence string
 
-// The text follows the name in a message.
+// The values are reasons of a fact.
 const (
-	Deleted      Absence = "does not exist"
-	ScaledToZero Absence = "is scaled to 0"
-	OnNoNode     Absence = "selects no Node"
-	OfNoPod      Absence = "selects no Pod"
+	Deleted      Absence = "Deleted"
+	ScaledToZero Absence = "ScaledToZero"
+	OnNoNode     Absence = "OnNoNode"
+	OfNoPod      Absence = "OfNoPod"
 )
 
+func (a Absence) of(name string) Finding {
+	text := name + " " + map[Absence]string{Deleted: "does not exist", ScaledToZero: "is scaled to 0", OnNoNode: "selects no Node", OfNoPod: "selects no Pod"}[a]
+	if name == DNSService {
+		text = "the Service " + text
+	}
+	return Finding{Addon: name, Absence: a, text: text}
+}
+
 // absent describes the add-ons that the cluster needs and does not run.
-func (v View) absent(c Circumstances) (parts []string) {
+func (v View) absent(c Circumstances) (parts []Finding) {
 	_, ownNetwork := v.find(Network)
 	for _, workload := range Workloads {
 		addon, exists := v.find(workload.Name)
@@ -60,11 +55,11 @@ func (v View) absent(c Circumstances) (parts []string) {
 		switch {
 		case !needed:
 		case !exists:
-			parts = append(parts, workload.Name+" "+string(Deleted))
+			parts = append(parts, Deleted.of(workload.Name))
 		case addon.Absence != "":
-			parts = append(parts, workload.Name+" "+string(addon.Absence))
+			parts = append(parts, addon.Absence.of(workload.Name))
 		case workload.Name == CoreDNS && v.DNSAbsence != "":
-			parts = append(parts, "the Service "+DNSService+" "+string(v.DNSAbsence))
+			parts = append(parts, v.DNSAbsence.of(DNSService))
 		}
 	}
 	return parts
@@ -75,14 +70,4 @@ func (v View) find(name string) (Addon, bool) {
 		return v.Addons[at], true
 	}
 	return Addon{}, false
-}
-
-// SubjectOf returns the first add-on or Service in a message of the condition, and its Absence if it has one.
-func SubjectOf(message string) (name string, _ Absence) {
-	first, _, _ := strings.Cut(strings.TrimPrefix(message, dnsDown), "; ")
-	name, rest, _ := strings.Cut(strings.TrimPrefix(first, "the Service "), " ")
-	if slices.Contains([]Absence{Deleted, ScaledToZero, OnNoNode, OfNoPod}, Absence(rest)) {
-		return name, Absence(rest)
-	}
-	return name, ""
 }

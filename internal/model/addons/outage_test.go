@@ -3,8 +3,6 @@
 package addons
 
 import (
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -16,8 +14,9 @@ func TestOutages(t *testing.T) {
 		View
 		Circumstances
 	}
-	report := func(s *state, cause string) {
-		s.Addons[0].Ready, s.Addons[0].Trouble = 1, Trouble{Pod: "p", Node: "n", Cause: cause, Since: now}
+	const dnsFails, servicesFail = "DNS fails: silence", "Services fail: silence"
+	report := func(s *state, answer string) {
+		s.Addons[0].Ready, s.Addons[0].Trouble = 1, Trouble{Pod: "p", Node: "n", Since: now}.WithAnswer(answer)
 	}
 	stopDNS := func(s *state, trouble Trouble) {
 		trouble.Pod, trouble.Node = "coredns-a", "n"
@@ -31,40 +30,33 @@ func TestOutages(t *testing.T) {
 	}{
 		"DNS on a dead node": {func(s *state) { stopDNS(s, Trouble{NodeSilent: true}) }, NotServingReason, none + nodeSilent},
 		"half of it":         {func(s *state) { s.Addons[2].Ready, s.Addons[2].Trouble.NodeSilent = 1, true }, NodeSilentReason, "coredns"},
-		"broken Corefile":    {func(s *state) { stopDNS(s, Trouble{Cause: "container coredns exits with code 1 (Error)"}) }, FailingReason, none},
+		"broken Corefile":    {func(s *state) { stopDNS(s, Trouble{Fault: Exits, Cause: "it exits"}) }, FailingReason, none},
 		"first start":        {func(s *state) { stopDNS(s, Trouble{Since: now}) }, StartingReason, "coredns"},
-		"missed by an agent": {func(s *state) { stopDNS(s, Trouble{Since: now}); report(s, DNSFails) }, NotServingReason, none},
+		"missed by an agent": {func(s *state) { stopDNS(s, Trouble{Since: now}); report(s, dnsFails) }, NotServingReason, none},
 		"scaled to 0": {func(s *state) { s.DNSServed, s.Addons[2] = false, Addon{Name: CoreDNS, Absence: ScaledToZero} },
 			NotServingReason, "DNS is down; coredns is scaled to 0"},
 		"deleted":            {deleteDNS, NotServingReason, "DNS is down; coredns does not exist"},
 		"just deleted":       {func(s *state) { deleteDNS(s); s.NotReadySince = now }, StartingReason, "coredns does not exist"},
 		"not installed yet":  {func(s *state) { deleteDNS(s); s.NodesPending = true }, StartingReason, ""},
-		"removed on purpose": {func(s *state) { deleteDNS(s); report(s, DNSFails); s.Expected = nil }, "Ready", ""},
+		"removed on purpose": {func(s *state) { deleteDNS(s); report(s, dnsFails); s.Expected = nil }, "Ready", ""},
 		"another server":     {func(s *state) { s.Addons = s.Addons[:2] }, "Ready", ""},
 		"no Service":         {func(s *state) { s.DNSServed, s.DNSAbsence = false, Deleted }, NotServingReason, "DNS is down; the Service kube-dns does not"},
 		"no kube-proxy":      {func(s *state) { s.Addons = []Addon{s.Addons[0], s.Addons[2]} }, NotServingReason, "kube-proxy does not exist"},
 		"another network":    {func(s *state) { s.Addons = s.Addons[2:] }, "Ready", ""},
 		"no network":         {func(s *state) { s.Addons, s.NetworkDeleted = s.Addons[1:], true }, NotServingReason, "slipway-network does not exist"},
-		"report": {func(s *state) { report(s, DNSFails) },
+		"report": {func(s *state) { report(s, dnsFails) },
 			NetworkFailingReason, "slipway-network has 1 of 2 Pods ready: Pod kube-system/p on Node n: DNS fails"},
-		"report of a dead node": {func(s *state) { report(s, ServicesFail); s.Addons[0].Trouble.NodeSilent = true }, NodeSilentReason, ""},
+		"report of a dead node": {func(s *state) { report(s, servicesFail); s.Addons[0].Trouble.NodeSilent = true }, NodeSilentReason, ""},
 	} {
 		s := state{View{Read: true, DNSServed: true}, Circumstances{Now: now, NotReadySince: now.Add(-time.Minute), Expected: Names}}
 		for _, name := range Names {
 			s.Addons = append(s.Addons, Addon{Name: name, Desired: 2, Ready: 2})
 		}
 		c.change(&s)
-		if got, recheck := s.Condition(s.Circumstances); got.Reason != c.reason || !strings.HasPrefix(got.Message, c.start) ||
+		all, recheck := s.Conditions(s.Circumstances)
+		if got := all[0]; got.Reason != c.reason || !strings.HasPrefix(got.Message, c.start) ||
 			got.Reason == StartingReason && !recheck.After(now) {
 			t.Errorf("%s: %s: %s, recheck at %s", name, got.Reason, got.Message, recheck)
 		}
-	}
-}
-
-// The agent is a module of its own.
-func TestAgentHasTheSameReports(t *testing.T) {
-	source, err := os.ReadFile("../../podnetwork/checks.go")
-	if want := fmt.Sprintf("%q, %q, %q", ServicesFail, DNSFails, PodsCutOff); !strings.Contains(string(source), want) {
-		t.Errorf("it lacks %s: %v", want, err)
 	}
 }

@@ -37,6 +37,8 @@ const (
 type Entry struct {
 	State  State  `json:"state"`
 	Detail string `json:"detail,omitempty"`
+	// NoImage is true if it is Lacking for an image, which slipway addons enable delivers.
+	NoImage bool `json:"noImage,omitempty"`
 	// Warning names the Services that an installed load balancer refuses.
 	Warning string `json:"warning,omitempty"`
 }
@@ -93,7 +95,7 @@ func (r Report) Encode() string {
 	if len(r.Addons) == 0 {
 		return ""
 	}
-	text, _ := json.Marshal(r) // it has only strings
+	text, _ := json.Marshal(r) // it has only plain values
 	return string(text)
 }
 

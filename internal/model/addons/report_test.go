@@ -29,8 +29,8 @@ func TestConditionCoversTheSelection(t *testing.T) {
 	} {
 		stored := Report{c.request, map[string]Entry{Storage: c.entry}}.Encode()
 		report := ReportOf(&metav1.ObjectMeta{Annotations: map[string]string{SelectionAnnotation: Storage, ReportAnnotation: stored}})
-		got, _ := View{Read: true, Addons: []Addon{c.seen}}.Condition(Circumstances{Now: now, NotReadySince: now.Add(-time.Hour), Report: report})
-		if got.Reason != c.reason || !strings.Contains(got.Message, c.text) || TroubleIn(got.Message).Pod != c.seen.Trouble.Pod {
+		all, _ := View{Read: true, Addons: []Addon{c.seen}}.Conditions(Circumstances{Now: now, NotReadySince: now.Add(-time.Hour), Report: report})
+		if got := all[0]; got.Reason != c.reason || !strings.Contains(got.Message, c.text) || FindingIn(all).Pod != c.seen.Trouble.Pod {
 			t.Errorf("%s: got %v", stored, got)
 		}
 	}

@@ -100,7 +100,10 @@ type Trouble struct {
 	Pod, Node string
 	// Cause is empty for a Pod that only takes its time, as for a slow download.
 	Cause string
-	Since time.Time
+	// Fault is the type of the cause. Obstacle is as in foreign.AgentReport.
+	Fault    Fault
+	Obstacle string
+	Since    time.Time
 	// NodeSilent is true if the kubelet does not report.
 	NodeSilent bool
 }
@@ -162,7 +165,8 @@ func Worst(pods []corev1.Pod, findNode func(string) *corev1.Node) (worst Trouble
 		if serving || ended {
 			continue
 		}
-		found := Trouble{Pod: pod.Name, Node: pod.Spec.NodeName, Cause: CauseOf(pod)}
+		found := Trouble{Pod: pod.Name, Node: pod.Spec.NodeName}
+		found.Fault, found.Cause = CauseOf(pod)
 		found.Since = latest(ready.LastTransitionTime.Time, podCondition(pod, corev1.PodScheduled).LastTransitionTime.Time)
 		for _, container := range pod.Status.ContainerStatuses {
 			if running := container.State.Running; running != nil && container.RestartCount == 0 {
@@ -188,9 +192,6 @@ func Worst(pods []corev1.Pod, findNode func(string) *corev1.Node) (worst Trouble
 	return worst
 }
 
-// Crashes reports whether a container of the Pod exits.
-func (t Trouble) Crashes() bool { return strings.Contains(t.Cause, " exits with code ") }
-
 func (t Trouble) rank() int {
 	switch {
 	case t.NodeSilent:
@@ -210,42 +211,6 @@ func podCondition(pod *corev1.Pod, conditionType corev1.PodConditionType) corev1
 		}
 	}
 	return corev1.PodCondition{}
-}
-
-// Beginnings of causes that callers distinguish.
-const (
-	ProbeFails    = "it runs, but its readiness probe fails"
-	ImageMissing  = "the node cannot get the image"
-	Unschedulable = "it fits on no node: "
-)
-
-// CauseOf gives an attempt and the back-off after it the same text, because each new text costs a write.
-func CauseOf(pod *corev1.Pod) string {
-	if pod.DeletionTimestamp != nil {
-		return ""
-	}
-	if scheduled := podCondition(pod, corev1.PodScheduled); scheduled.Status == corev1.ConditionFalse {
-		return Unschedulable + Excerpt(scheduled.Message)
-	}
-	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		waiting := ptr.Deref(container.State.Waiting, corev1.ContainerStateWaiting{})
-		switch ended := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); {
-		case container.Ready, waiting.Reason == "ContainerCreating", waiting.Reason == "PodInitializing":
-		case container.State.Running != nil:
-			if pod.Status.Phase == corev1.PodRunning {
-				return ProbeFails
-			}
-		case strings.Contains(waiting.Reason, "Image"):
-			return ImageMissing + " " + Excerpt(container.Image)
-		case ended != nil && (waiting.Reason == "" || waiting.Reason == "CrashLoopBackOff"):
-			output := strings.TrimSpace(ended.Message)
-			lastLine := output[strings.LastIndex(output, "\n")+1:]
-			return fmt.Sprintf("container %s exits with code %d (%s)", container.Name, ended.ExitCode, Excerpt(cmp.Or(lastLine, ended.Reason)))
-		case waiting.Reason != "":
-			return Excerpt(waiting.Reason + ": " + waiting.Message)
-		}
-	}
-	return ""
 }
 
 var containerID = regexp.MustCompile(` ?"?[0-9a-f]{64}"`)

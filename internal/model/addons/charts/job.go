@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/model/addons/helm"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -30,6 +31,9 @@ const (
 
 // SuccessorFails begins the error of an Uninstall that has not started.
 const SuccessorFails = "the earlier release stays, because its successor would fail: "
+
+// TimedOut is a fact of a release whose failure is the end of Helm's wait for Pods or hooks.
+const TimedOut facts.Name = "HelmTimedOut"
 
 // Run starts a job for an object, unless it has a running one.
 type Run struct {

@@ -18,7 +18,9 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 const (
@@ -39,24 +41,26 @@ const (
 	gracePeriod = 2 * time.Minute
 )
 
-// Part is a missing program. Its text follows the name of a Node in a message.
-type Part string
+// Part is a missing program, and the name of the Machine's fact about it. That has the program's Pod, and the Fault of the Pod as its reason.
+type Part = facts.Name
 
 const (
-	CloudController Part = "waits for a cloud controller"
-	Network         Part = "waits for a Pod network"
+	CloudController Part = "AwaitsCloudController"
+	Network         Part = "AwaitsPodNetwork"
 )
+
+// NetworkFirst is a fact of a Machine whose Node gets its provider ID only after its Pod network.
+const NetworkFirst facts.Name = "PodNetworkFirst"
 
 // LacksCloudController reports whether no cloud controller has initialized a Node. It is false for a kubelet that has stopped reporting.
 func LacksCloudController(node *corev1.Node) bool {
 	return readyOf(node).Status != corev1.ConditionUnknown && slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.Key == Taint })
 }
 
-// LacksNetwork reads the kubelet's reason, because containerd and CRI-O have different words.
+// LacksNetwork reports whether the container runtime of a Node has no Pod network.
 func LacksNetwork(node *corev1.Node) bool {
 	ready := readyOf(node)
-	return ready.Status == corev1.ConditionFalse &&
-		(strings.Contains(ready.Message, "NetworkPluginNotReady") || strings.Contains(ready.Message, "cni plugin not initialized"))
+	return ready.Status == corev1.ConditionFalse && foreign.NetworkPluginMissing(ready.Message)
 }
 
 func readyOf(node *corev1.Node) corev1.NodeCondition {
@@ -96,39 +100,50 @@ func Of(node *corev1.Node, notBefore time.Time) *Start {
 // IsSlow is false while each normal start looks the same.
 func (s *Start) IsSlow(now time.Time) bool { return now.Sub(s.Since) >= addons.QuietPeriod }
 
-// Explain returns a message, and a reason if the wait will not end without a user. The cloud controller is first, because most Pod networks
-// need the addresses that it gives to Nodes.
-func (s *Start) Explain(now time.Time) (reason, message string) {
+// Explain returns a message with its facts, and a reason if the wait will not end without a user. The cloud controller is first, because most
+// Pod networks need the addresses that it gives to Nodes.
+func (s *Start) Explain(now time.Time) (reason, message string, stated []metav1.Condition) {
 	var parts []string
 	needsNetwork := true // until the taint is gone, the Pods of a network may not be created
 	follower := s.followingCloudController()
 	if LacksCloudController(s.Node) && follower == "" {
 		pod := worst(cloudControllers(s.CloudPods))
-		detail, stuck := s.judge(pod, now)
+		fault, detail, stuck := s.judge(pod, now)
 		switch {
 		case pod == nil && s.PodsRead:
 			detail = ": the cluster has no Pod of one"
 		case pod != nil && conditions.PodReady(pod):
-			detail = describe(pod, Ineffective)
+			fault, detail = Ineffective, describe(pod, "it runs, but has not initialized the Node")
 		}
-		parts = append(parts, fmt.Sprintf("Node %s %s, and keeps the taint %s until then%s", s.Node.Name, CloudController, Taint, detail))
+		stated = append(stated, fact(CloudController, pod, fault))
+		parts = append(parts, fmt.Sprintf("Node %s waits for a cloud controller, and keeps the taint %s until then%s", s.Node.Name, Taint, detail))
 		needsNetwork = pod != nil && !pod.Spec.HostNetwork
 		if stuck {
 			reason = NoCloudControllerReason
 		}
 	}
 	if LacksNetwork(s.Node) {
-		detail, stuck := s.judge(worst(networkAgents(s.NodePods)), now)
-		parts = append(parts, fmt.Sprintf("Node %s %s%s%s", s.Node.Name, Network, follower, detail))
+		pod := worst(networkAgents(s.NodePods))
+		fault, detail, stuck := s.judge(pod, now)
+		parts = append(parts, fmt.Sprintf("Node %s waits for a Pod network%s%s", s.Node.Name, follower, detail))
+		stated = append(stated, fact(Network, pod, fault))
+		if follower != "" {
+			stated = append(stated, NetworkFirst.Condition(facts.Subject{}, ""))
+		}
 		if stuck && needsNetwork {
 			reason = cmp.Or(reason, NoNetworkReason)
 		}
 	}
-	return reason, strings.Join(parts, Separator)
+	return reason, strings.Join(parts, Separator), stated
 }
 
-// NetworkFirst is in the message of a Node that gets its provider ID only after its Pod network.
-const NetworkFirst = "starts the cloud controller only then"
+// fact omits a Pod without a fault, as the message does.
+func fact(part Part, pod *corev1.Pod, fault addons.Fault) metav1.Condition {
+	if fault == "" {
+		return part.Condition(facts.Subject{}, "")
+	}
+	return part.Condition(facts.Subject{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name}, string(fault))
+}
 
 // followingCloudController names a DaemonSet that does not tolerate a Node without a network, as that of AWS; it is empty without one.
 func (s *Start) followingCloudController() string {
@@ -138,7 +153,7 @@ func (s *Start) followingCloudController() string {
 	for _, set := range s.DaemonSets {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: set.Name}, Spec: set.Spec.Template.Spec}
 		if isCloudController(pod) && tolerates(pod, Taint) && !tolerates(pod, corev1.TaintNodeNotReady) {
-			return fmt.Sprintf(", and DaemonSet %s/%s %s", set.Namespace, set.Name, NetworkFirst)
+			return fmt.Sprintf(", and DaemonSet %s/%s starts the cloud controller only then", set.Namespace, set.Name)
 		}
 	}
 	return ""
@@ -151,7 +166,7 @@ func tolerates(pod *corev1.Pod, key string) bool {
 }
 
 // judge describes a Pod, which may be nil, unless it is ready. One that only takes its time, as for a download, is never stuck.
-func (s *Start) judge(pod *corev1.Pod, now time.Time) (detail string, stuck bool) {
+func (s *Start) judge(pod *corev1.Pod, now time.Time) (_ addons.Fault, detail string, stuck bool) {
 	since := s.Since
 	if pod != nil {
 		since = latest(since, lifecycle.Created(pod).Time)
@@ -163,16 +178,20 @@ func (s *Start) judge(pod *corev1.Pod, now time.Time) (detail string, stuck bool
 	}
 	stuck = s.PodsRead && now.Sub(since) >= gracePeriod
 	if pod == nil || conditions.PodReady(pod) {
-		return "", stuck
+		return "", "", stuck
 	}
-	cause := addons.CauseOf(pod)
-	return describe(pod, cmp.Or(cause, Starting)), stuck && cause != ""
+	if fault, cause := addons.CauseOf(pod); cause != "" {
+		return cmp.Or(fault, Failing), describe(pod, cause), stuck
+	}
+	return Starting, describe(pod, "it is starting"), false
 }
 
-// Causes of a Pod without a fault of its own.
+// The faults of a Pod for which addons.CauseOf has none.
 const (
-	Starting    = "it is starting"
-	Ineffective = "it runs, but has not initialized the Node"
+	Starting addons.Fault = "Starting"
+	// Ineffective: a cloud controller runs, and has not initialized the Node.
+	Ineffective addons.Fault = "Ineffective"
+	Failing     addons.Fault = "Failing"
 )
 
 func describe(pod *corev1.Pod, cause string) string {
@@ -220,12 +239,12 @@ func worst(pods []corev1.Pod) *corev1.Pod {
 		return nil
 	}
 	rank := func(pod *corev1.Pod) int {
-		switch {
+		switch _, cause := addons.CauseOf(pod); {
 		case pod.Spec.NodeName == "":
 			return 3
 		case conditions.PodReady(pod):
 			return 2
-		case addons.CauseOf(pod) == "":
+		case cause == "":
 			return 1
 		}
 		return 0
@@ -235,19 +254,27 @@ func worst(pods []corev1.Pod) *corev1.Pod {
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
-// Wait is a line of a message of Explain. Pod is empty if it names none.
+// Wait is a line of a message of Explain. Pod and Fault are empty if it names no Pod.
 type Wait struct {
-	Part                        Part
-	Node, Namespace, Pod, Cause string
+	Part           Part
+	Namespace, Pod string
+	Fault          addons.Fault
 }
 
-var waitLine = regexp.MustCompile(
-	`(?m)^Node (\S+) (` + string(CloudController) + `|` + string(Network) + `)[^:\n]*(?:: Pod ([-a-z0-9]+)/([-.a-z0-9]+): (.*))?`)
-
-// WaitsIn returns the missing parts that a message names, in its order.
-func WaitsIn(message string) (list []Wait) {
-	for _, found := range waitLine.FindAllStringSubmatch(message, -1) {
-		list = append(list, Wait{Part: Part(found[2]), Node: found[1], Namespace: found[3], Pod: found[4], Cause: strings.TrimSuffix(found[5], ";")})
+// WaitsIn returns the missing parts in the conditions of a Machine, in the order of the message.
+func WaitsIn(conditions []metav1.Condition) (list []Wait) {
+	for _, part := range []Part{CloudController, Network} {
+		switch found, stated := part.First(conditions); {
+		case found.Subject.Name != "":
+			list = append(list, Wait{part, found.Subject.Namespace, found.Subject.Name, addons.Fault(found.Reason)})
+		case stated:
+			list = append(list, Wait{Part: part})
+		}
 	}
 	return list
+}
+
+// FactsIn returns the facts of Explain among the conditions of a Machine.
+func FactsIn(conditions []metav1.Condition) []metav1.Condition {
+	return facts.Among(conditions, CloudController, Network, NetworkFirst)
 }

@@ -3,7 +3,6 @@
 package nodestart
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -37,23 +36,24 @@ func TestExplain(t *testing.T) {
 		p.Spec.NodeName, p.Status.Conditions = "", []corev1.PodCondition{{Type: corev1.PodScheduled, Status: "False", Message: "taints"}}
 	}
 	for name, test := range map[string]struct {
-		pods          []corev1.Pod
-		reason, cause string
+		pods   []corev1.Pod
+		reason string
+		fault  addons.Fault
 	}{
 		"other Pods":        {[]corev1.Pod{pod("coredns", pending), pod("kube-proxy-a", starts)}, NoCloudControllerReason, ""},
 		"no effect":         {[]corev1.Pod{pod("aws-cloud-controller-manager-a", runs(time.Hour))}, NoCloudControllerReason, Ineffective},
 		"just started":      {[]corev1.Pod{pod("ccm-a", runs(time.Second))}, "", Ineffective},
-		"not scheduled":     {[]corev1.Pod{pod("vsphere-cpi-a", pending)}, NoCloudControllerReason, addons.Unschedulable + "taints"},
+		"not scheduled":     {[]corev1.Pod{pod("vsphere-cpi-a", pending)}, NoCloudControllerReason, addons.Unschedulable},
 		"second replica":    {[]corev1.Pod{pod("ccm-a", pending), pod("ccm-b", starts)}, "", Starting},
 		"needs the network": {[]corev1.Pod{pod("ccm-a", func(p *corev1.Pod) { p.Spec.HostNetwork = false })}, NoNetworkReason, Starting},
 	} {
 		start := Of(node, now.Add(-time.Hour))
-		if reason, _ := start.Explain(now); reason != "" {
+		if reason, _, _ := start.Explain(now); reason != "" {
 			t.Errorf("without a list of Pods: %s", reason)
 		}
 		start.PodsRead, start.CloudPods = true, test.pods
-		reason, message := start.Explain(now)
-		if waits := WaitsIn(message); reason != test.reason || len(waits) != 2 || waits[0].Cause != test.cause || waits[1].Part != Network {
+		reason, message, stated := start.Explain(now)
+		if waits := WaitsIn(stated); reason != test.reason || len(waits) != 2 || waits[0].Fault != test.fault || waits[1].Part != Network {
 			t.Errorf("%s: got %q: %s", name, reason, message)
 		}
 	}
@@ -68,13 +68,13 @@ func TestCloudControllerThatNeedsTheNetwork(t *testing.T) {
 	start.PodsRead, start.DaemonSets = true, []appsv1.DaemonSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "aws-cloud-controller-manager"}}}
 	pod := &start.DaemonSets[0].Spec.Template.Spec
 	pod.Tolerations = []corev1.Toleration{{Key: Taint}, {Key: corev1.TaintNodeNotReady, Effect: corev1.TaintEffectNoExecute}}
-	reason, message := start.Explain(now)
-	if waits := WaitsIn(message); reason != NoNetworkReason || len(waits) != 1 || waits[0].Part != Network || !strings.Contains(message, NetworkFirst) {
+	reason, message, stated := start.Explain(now)
+	if waits := WaitsIn(stated); reason != NoNetworkReason || len(waits) != 1 || waits[0].Part != Network || len(NetworkFirst.In(stated)) != 1 {
 		t.Errorf("got %q: %s", reason, message)
 	}
 	// This one has no Pod for another reason, such as its node selector.
 	pod.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
-	if reason, message := start.Explain(now); reason != NoCloudControllerReason {
+	if reason, message, _ := start.Explain(now); reason != NoCloudControllerReason {
 		t.Errorf("got %q: %s", reason, message)
 	}
 }

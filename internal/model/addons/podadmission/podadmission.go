@@ -6,11 +6,11 @@ package podadmission
 
 import (
 	"fmt"
-	"regexp"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 )
 
 const (
@@ -26,35 +26,32 @@ const Mutating, Validating = "MutatingWebhookConfiguration", "ValidatingWebhookC
 // Webhook is an admission webhook. The zero value is none. Kind and Configuration are empty if they cannot be read.
 type Webhook struct{ Name, Kind, Configuration string }
 
-var (
-	inRefusal = regexp.MustCompile(`failed calling webhook "([a-z0-9][-.a-z0-9]{0,252})"`)
-	inMessage = regexp.MustCompile(`^webhook (\S+)(?: of (` + Mutating + `|` + Validating + `) ([a-z0-9]\S*))? `)
-)
+// The facts beside the Condition.
+const webhookFact, configurationFact facts.Name = "FailingWebhook", "FailingWebhookConfiguration"
 
-// Uncalled returns the name of the webhook that an API server has failed to call; empty for other answers.
-func Uncalled(refusal string) string {
-	if found := inRefusal.FindStringSubmatch(refusal); found != nil {
-		return found[1]
-	}
-	return ""
-}
-
-// Refusal returns the Condition. It omits the error of the call, which can differ each time, because each new text costs a write.
-func (w Webhook) Refusal() metav1.Condition {
-	subject := "webhook " + w.Name
+// Refusal returns the Condition and its facts. It omits the error of the call, which can differ each time, because each new text costs a write.
+func (w Webhook) Refusal() []metav1.Condition {
+	subject, stated := "webhook "+w.Name, []metav1.Condition{webhookFact.Condition(facts.Subject{Kind: "Webhook", Name: w.Name}, "")}
 	if w.Configuration != "" {
 		subject += " of " + w.Kind + " " + w.Configuration
+		stated = append(stated, configurationFact.Condition(facts.Subject{Kind: w.Kind, Name: w.Configuration}, ""))
 	}
-	return conditions.False(Condition, WebhookFailsReason,
-		subject+" does not answer, so the cluster refuses new Pods, including add-ons and the mirror Pods of the control plane")
+	return append([]metav1.Condition{conditions.False(Condition, WebhookFailsReason,
+		subject+" does not answer, so the cluster refuses new Pods, including add-ons and the mirror Pods of the control plane")}, stated...)
 }
 
-// In returns the webhook of a Refusal.
-func In(refusal metav1.Condition) Webhook {
-	if found := inMessage.FindStringSubmatch(refusal.Message); found != nil {
-		return Webhook{found[1], found[2], found[3]}
+// In returns the webhook of a Refusal among the conditions of a Cluster.
+func In(all []metav1.Condition) Webhook {
+	webhook, _ := webhookFact.First(all)
+	if configuration, _ := configurationFact.First(all); webhook.Subject.Name != "" {
+		return Webhook{webhook.Subject.Name, configuration.Subject.Kind, configuration.Subject.Name}
 	}
 	return Webhook{}
+}
+
+// FactsIn returns the facts of a Refusal among the conditions of a Cluster.
+func FactsIn(all []metav1.Condition) []metav1.Condition {
+	return facts.Among(all, webhookFact, configurationFact)
 }
 
 // IgnorePatch is a strategic merge patch of its configuration, after which its failures refuse no request.

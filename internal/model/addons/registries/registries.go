@@ -23,6 +23,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 const (
@@ -81,10 +83,7 @@ type TLS struct {
 	SkipVerify bool   `yaml:"insecure_skip_verify,omitempty"`
 }
 
-var (
-	isHost    = regexp.MustCompile(`^([a-zA-Z0-9][-a-zA-Z0-9.]{0,200}|\[[0-9a-fA-F:]{2,39}\])(:[0-9]{1,5})?$`).MatchString
-	errorLine = regexp.MustCompile(`line \d+: `)
-)
+var isHost = regexp.MustCompile(`^([a-zA-Z0-9][-a-zA-Z0-9.]{0,200}|\[[0-9a-fA-F:]{2,39}\])(:[0-9]{1,5})?$`).MatchString
 
 // Parse checks a file, and replaces its paths by the content that read returns.
 func Parse(text []byte, read func(path string) ([]byte, error)) (File, error) {
@@ -133,7 +132,10 @@ func decode(text []byte) (f File, _ error) {
 		if _, wrongField := errors.AsType[*yaml.TypeError](err); wrongField {
 			problem = "a field is unknown, repeated or of the wrong type; slipway registries set --help shows the format"
 		}
-		return f, errors.New(errorLine.FindString(err.Error()) + problem)
+		if line := foreign.YAMLLine(err.Error()); line > 0 {
+			problem = fmt.Sprintf("line %d: %s", line, problem)
+		}
+		return f, errors.New(problem)
 	}
 	for {
 		var more any

@@ -102,5 +102,15 @@ func (n Name) First(conditions []metav1.Condition) (_ Fact, found bool) {
 	return Fact{}, false
 }
 
+// Among returns the conditions of the facts with these names, for a controller that repeats its last status.
+func Among(conditions []metav1.Condition, names ...Name) (found []metav1.Condition) {
+	for _, name := range names {
+		for _, fact := range name.In(conditions) {
+			found = append(found, name.Condition(fact.Subject, fact.Reason))
+		}
+	}
+	return found
+}
+
 // Is reports whether a condition is a fact. Lists for people leave those out.
 func Is(c metav1.Condition) bool { return strings.HasPrefix(c.Type, Domain+"/") }

@@ -29,7 +29,7 @@ func AddonProblems(tree clustertree.Tree) (list []Problem) {
 	for _, object := range append(objects(tree.ControlPlane), clustertree.OfCluster(tree.Cluster)) {
 		if c := findCondition(object.Conditions, IsAboutAddons); c != nil && IsAbnormal(*c) && c.Reason != addons.ForbiddenReason {
 			blocked := c.Type == addons.UpToDateCondition && c.Reason != addons.WaitingForImagesReason
-			list = append(list, Problem{Object: object, Condition: *c, NeedsAction: blocked || staysDown(*c)})
+			list = append(list, Problem{Object: object, Condition: *c, NeedsAction: blocked || staysDown(object, *c)})
 		}
 	}
 	return ActionFirst(list)
@@ -50,9 +50,8 @@ func refusedServices(object clustertree.Object) []Problem {
 }
 
 // staysDown is false for an outage that Kubernetes ends by starting other Pods.
-func staysDown(ready metav1.Condition) bool {
-	_, absence := addons.SubjectOf(ready.Message)
-	return addons.IsOutage(ready.Reason) && (ready.Reason != addons.NotServingReason || absence != "")
+func staysDown(cluster clustertree.Object, ready metav1.Condition) bool {
+	return addons.IsOutage(ready.Reason) && (ready.Reason != addons.NotServingReason || addons.FindingIn(cluster.Facts).Absence != "")
 }
 
 // LacksAddons reports whether the add-ons of a cluster fail, or are not ready although it is available.
@@ -105,7 +104,7 @@ func (a analysis) withAddons(start clustertree.Object, chain Chain) Chain {
 	if len(problems) == 0 {
 		return chain
 	}
-	return a.insteadOf(start, chain, problems[0], staysDown(problems[0].Condition))
+	return a.insteadOf(start, chain, problems[0], staysDown(problems[0].Object, problems[0].Condition))
 }
 
 // insteadOf makes a problem that no owner waits for the root cause, if there is no other, or if it is lasting and no other needs action.

@@ -4,9 +4,7 @@ package diagnosis
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -16,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -24,12 +23,18 @@ import (
 // awaitedStart returns the condition of a Machine whose Node waits for a cloud controller or a Pod network; nil for other objects.
 // It explains a failed health check, and the components of a control plane that cannot be read.
 func awaitedStart(object clustertree.Object) *metav1.Condition {
-	if object.Kind != clustertree.MachineKind.Kind || object.GetDeletionTimestamp() != nil {
+	if object.GetDeletionTimestamp() != nil || len(nodestart.WaitsIn(object.Facts)) == 0 {
 		return nil
 	}
-	return findCondition(object.Conditions, func(c metav1.Condition) bool {
-		return c.Type == clusterv1.NodeHealthyCondition && len(nodestart.WaitsIn(c.Message)) > 0
-	})
+	return conditions.Find(object.Conditions, clusterv1.NodeHealthyCondition)
+}
+
+// StartWaits returns the missing parts of a Node, if the problem is about that Node.
+func (p Problem) StartWaits() []nodestart.Wait {
+	if p.Condition.Type != clusterv1.NodeHealthyCondition && p.Condition.Type != clusterv1.NodeReadyCondition {
+		return nil
+	}
+	return nodestart.WaitsIn(p.Facts)
 }
 
 func lacksStart(c metav1.Condition) bool {
@@ -37,9 +42,9 @@ func lacksStart(c metav1.Condition) bool {
 }
 
 // startEndsWait is false for the Pod network that a user has chosen to install after the command, unless no Node can join without it.
-func startEndsWait(tree clustertree.Tree, c metav1.Condition) bool {
+func startEndsWait(tree clustertree.Tree, machine clustertree.Object, c metav1.Condition) bool {
 	comesLater := c.Reason == nodestart.NoNetworkReason && tree.Cluster != nil && effective.Of(tree.Cluster).OwnNetwork.Or(true)
-	return lacksStart(c) && (!comesLater || strings.Contains(c.Message, nodestart.NetworkFirst))
+	return lacksStart(c) && (!comesLater || len(nodestart.NetworkFirst.In(machine.Facts)) > 0)
 }
 
 // taintedNodes returns the Machines that are ready although no cloud controller has initialized their Node. Their kubelet sets the provider ID.
@@ -52,16 +57,10 @@ func (a analysis) taintedNodes() (list []Problem) {
 	return list
 }
 
-// helmTimeout matches the end of a wait for Pods or hooks, which is an effect of Nodes that run no Pods.
-var helmTimeout = regexp.MustCompile(`deadline exceeded|timed out`)
-
 // failedInstallation returns the chart, release or ClusterResourceSet that may be why a Node waits for a Pod that does not exist; nil if there is
 // none. Nothing declares the purpose of a chart, so each one counts that has never reached the cluster.
 func (a analysis) failedInstallation(waiting Problem) *Problem {
-	if waiting.Kind != clusterv1.MachineKind {
-		return nil
-	}
-	waits := nodestart.WaitsIn(waiting.Condition.Message)
+	waits := waiting.StartWaits()
 	if waiting.Condition.Reason == nodestart.NoNetworkReason {
 		waits = slices.DeleteFunc(waits, func(wait nodestart.Wait) bool { return wait.Part != nodestart.Network })
 	}
@@ -98,8 +97,9 @@ func (a analysis) keepsChartAway(object clustertree.Object, problem metav1.Condi
 	}
 	_, installed := object.GetAnnotations()[helmv1.InstalledAnnotation]
 	revision, _, _ := unstructured.NestedInt64(object.Content(), "status", "revision")
-	lacksDependency := problem.Reason == helmv1.WaitingForDependencyReason && strings.HasSuffix(problem.Message, "remove it from dependsOn")
-	return !installed && (lacksDependency || ChartNeedsAction(problem) && (revision == 0 || !helmTimeout.MatchString(problem.Message)))
+	lacksDependency := problem.Reason == helmv1.WaitingForDependencyReason && BlockOf(object) != nil && object.GetDeletionTimestamp() == nil
+	_, timedOut := charts.TimedOut.First(object.Facts) // an effect of Nodes that run no Pods
+	return !installed && (lacksDependency || ChartNeedsAction(problem) && (revision == 0 || !timedOut))
 }
 
 // withFailedInstallation keeps the problem of the Machine as a finding, because the chart may have another purpose.

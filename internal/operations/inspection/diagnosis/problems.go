@@ -173,7 +173,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 			}
 			continue
 		}
-		if named, refused := withRefusal(object, condition); refused || startEndsWait(tree, condition) {
+		if named, refused := withRefusal(object, condition); refused || startEndsWait(tree, object, condition) {
 			own = append(own, Problem{Object: object, Condition: named, NeedsAction: true})
 			continue
 		}

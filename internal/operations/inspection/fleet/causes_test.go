@@ -42,8 +42,10 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 	)
 	held := unready("a", volume, failed, "Machine/a OwnerRemediated False VolumesAtRisk run: slipway volume discard a -n default")
 	with := func(list []string, more ...string) []string { return slices.Concat(list, more) }
-	webhook := "Cluster/demo PodsAdmitted False PodWebhookFails " +
-		podadmission.Webhook{Name: "all.example.com", Kind: podadmission.Validating, Configuration: "policy"}.Refusal().Message
+	var webhook []string
+	for _, c := range (podadmission.Webhook{Name: "all.example.com", Kind: podadmission.Validating, Configuration: "policy"}).Refusal() {
+		webhook = append(webhook, fmt.Sprintf("Cluster/demo %s %s %s %s", c.Type, c.Status, c.Reason, c.Message))
+	}
 	for name, c := range map[string]struct {
 		changes []string
 		// The patterns match the messages of all findings, and the commands with their effects.
@@ -75,14 +77,14 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 			},
 			"^its certificates have expired", "repair machine a", "recover",
 		},
-		"unreachable":      {unready("a", lost, noDNS, webhook), `^no API\|$`, "readyz", "cure"},
+		"unreachable":      {with(unready("a", lost, noDNS), webhook...), `^no API\|$`, "readyz", "cure"},
 		"unreachable host": {[]string{lost, off}, "^Host server-a", "host check", ""},
-		"webhook":          {unready("a", member, webhook), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},
+		"webhook":          {with(unready("a", member), webhook...), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},
 		"webhook in update": {
-			unready("a", webhook, "Machine/a @"+inplace.RecordAnnotation+` {"id":"a","change":"b","step":"Verifying"}`, "Machine/a Updating True Updating x"),
+			with(unready("a", webhook...), "Machine/a @"+inplace.RecordAnnotation+` {"id":"a","change":"b","step":"Verifying"}`, "Machine/a Updating True Updating x"),
 			"^webhook all.example.com", "", "",
 		},
-		"webhook on dead host": {unready("a", silent, off, webhook), "^Host server-a.*webhook", "host check.*patch", ""},
+		"webhook on dead host": {with(unready("a", silent, off), webhook...), "^Host server-a.*webhook", "host check.*patch", ""},
 		"restart":              {[]string{edited}, "", "rollout restart", ""},
 		"restart with volume":  {[]string{edited, volume}, "", "", "rollout restart"},
 	} {

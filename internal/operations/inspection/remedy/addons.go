@@ -3,7 +3,6 @@
 package remedy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,15 +10,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
-	trouble := addons.TroubleIn(cause.Condition.Message)
-	subject, absence := addons.SubjectOf(cause.Condition.Message)
-	owner, inWorkload := addons.WorkloadOf(cmp.Or(trouble.Pod, subject)), a.adviseInWorkload
+	trouble := addons.FindingIn(cause.Facts)
+	owner, inWorkload := addons.WorkloadOf(trouble.Addon), a.adviseInWorkload
 	then := func(text, arguments string) []Suggestion {
 		return []Suggestion{advice(text), a.nextInWorkload(arguments, owner.Namespace, trouble.Pod)}
 	}
@@ -28,20 +27,20 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 		return nil
 	case cause.Condition.Reason == addons.WaitingForImagesReason:
 		return []Suggestion{advice("the provider is delivering the images; the old add-ons run until then")}
-	case cause.Condition.Reason == "AddonImagesNotDelivered":
+	case cause.Condition.Reason == addons.ImagesNotDeliveredReason:
 		return a.forUndeliveredImages(cause)
 	case cause.Condition.Type == addons.UpToDateCondition:
 		return []Suggestion{advice("make one of the changes that the root cause names; for the control plane:"), a.edit(cause.Object)}
-	case absence != "" && cause.NeedsAction:
-		return a.forAbsentAddon(subject, absence)
-	case cause.Condition.Reason == addons.NetworkFailingReason:
-		return a.forNetworkReport(trouble)
+	case trouble.Absence != "":
+		return a.forAbsentAddon(trouble.Addon, trouble.Absence)
+	case cause.Condition.Reason == addons.NetworkFailingReason && trouble.Node != "":
+		return a.forNetworkReport(trouble.Trouble)
 	case cause.Condition.Reason == addons.NotServingReason && trouble.NodeSilent:
 		return inWorkload("Kubernetes replaces the Pod after its eviction timeout; to replace it now:",
 			"-n %s delete pod %s --wait=false --ignore-not-found", owner.Namespace, trouble.Pod)
-	case cause.Condition.Reason == addons.NodeSilentReason:
+	case cause.Condition.Reason == addons.NodeSilentReason && trouble.Node != "":
 		return inWorkload("start the machine of that Node, or delete the Node if its machine is gone:", "describe node %s", trouble.Node)
-	case strings.HasPrefix(trouble.Cause, addons.ImageMissing+" slipway.dev/") && owner.Of != "" && addons.Selected(a.Tree.Cluster, owner.Of):
+	case trouble.Fault == addons.NoOwnImage && owner.Of != "" && addons.Selected(a.Tree.Cluster, owner.Of):
 		return []Suggestion{advice("deliver the images of the add-ons to the nodes:"),
 			run("slipway addons enable %s %s%s", a.Tree.Cluster.Name, owner.Of, operations.NamespaceFlag(a.Tree.Cluster.Namespace))}
 	case trouble.Pod == "" && len(addons.ReportOf(a.Tree.Cluster).In(addons.Queued, addons.Changing)) > 0 && owner.Name == "":
@@ -49,23 +48,21 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 			advice("the controllers write the add-ons when the Nodes are Ready; if the cluster refuses an object, correct the webhook, policy or quota:"),
 			run("slipway addons list %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)),
 		}
-	case trouble.Pod == "" && cause.NeedsAction:
+	case trouble.Pod == "" && trouble.Addon != "" && cause.NeedsAction:
 		return a.forRefusedPods(owner)
 	case trouble.Pod == "":
-		return inWorkload("Pods need some seconds to start; to see them:", "-n %s get pods -o wide", owner.Namespace)
+		return inWorkload("Pods need some seconds to start; to see them:", "get pods --all-namespaces -o wide")
 	}
 	steps := inWorkload("read the events of the Pod:", "-n %s describe pod %s", owner.Namespace, trouble.Pod)
 	switch {
 	case trouble.Node == "":
 		return append(steps, advice("add a worker, or make a Node schedulable for it"))
-	case strings.HasPrefix(trouble.Cause, addons.ImageMissing):
+	case trouble.Fault.LacksImage():
 		return append(steps, then("correct the image's name, or provide the image in the registry or on Node "+trouble.Node+"; then end the kubelet's back-off:",
 			"-n %s delete pod %s --ignore-not-found")...)
-	}
-	switch lacksConfig := strings.Contains(trouble.Cause, fmt.Sprintf("configmap %q not found", subject)); {
-	case lacksConfig && owner.Of == "" && owner.Name == subject:
-		return append(steps, a.reinstallAddon("create its ConfigMap again", subject)...)
-	case owner.Name == addons.CoreDNS && strings.Contains(trouble.Cause, " code 1 ") && cause.NeedsAction: // it refuses its configuration
+	case trouble.Fault == addons.NoConfigMap && owner.Of == "":
+		return append(steps, a.reinstallAddon("create its ConfigMap again", owner.Name)...)
+	case owner.Name == addons.CoreDNS && trouble.Fault == addons.Exits && cause.NeedsAction: // it refuses its configuration
 		return slices.Concat(steps, then("and its log:", "-n %s logs %s --tail 20"), a.forCorefile())
 	}
 	return append(steps, then("and its log, if it has started; it recovers when the cause is removed:", "-n %s logs %s --tail 20")...)
@@ -75,8 +72,8 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 func AddonNotes(cluster metav1.Object) (notes []string) {
 	report := addons.ReportOf(cluster)
 	for _, name := range report.In(addons.Lacking) {
-		if detail := report.Addons[name].Detail; name == addons.Encryption && !strings.Contains(detail, " lacks the image ") {
-			notes = append(notes, "The encryption of the Pod network is not complete: "+detail+". It continues when that is corrected.")
+		if entry := report.Addons[name]; name == addons.Encryption && !entry.NoImage {
+			notes = append(notes, "The encryption of the Pod network is not complete: "+entry.Detail+". It continues when that is corrected.")
 			continue
 		}
 		command := shell.Command("slipway addons enable %s %s%s", cluster.GetName(), name, operations.NamespaceFlag(cluster.GetNamespace()))
@@ -88,10 +85,9 @@ func AddonNotes(cluster metav1.Object) (notes []string) {
 func (a Advisor) forUndeliveredImages(cause diagnosis.Problem) []Suggestion {
 	inspect := []Suggestion{advice("the old add-ons continue to run, and the provider continues to try; conditions and events show why a delivery fails:")}
 	skip := []Suggestion{advice("or upgrade these workers; or, if they can pull the images from a registry, skip the delivery:")}
-	_, names, _ := strings.Cut(cause.Condition.Message, " Machine ")
-	named := strings.Fields(strings.ReplaceAll(names, ",", " "))
+	named := addons.UndeliveredImages.In(cause.Facts)
 	for _, machine := range a.Tree.Machines {
-		if slices.Contains(named, machine.Name) {
+		if slices.ContainsFunc(named, func(fact facts.Fact) bool { return fact.Subject.Name == machine.Name }) {
 			ref := machine.Spec.InfrastructureRef
 			kind, namespace := strings.ToLower(ref.Kind), operations.NamespaceFlag(machine.Namespace)
 			inspect = append(inspect, run("kubectl describe %s %s%s", kind, ref.Name, namespace))

@@ -3,9 +3,7 @@
 package remedy
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -16,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -92,12 +91,6 @@ func (a Advisor) forCorefile() []Suggestion {
 	return append(steps, reinstall[0], run("%s && %s && %s", shell.Words(remove.Text), shell.Words(reinstall[1].Text), shell.Words(restart.Text)))
 }
 
-// A report comes from the workload cluster, so only plain names become parts of commands.
-var (
-	reportedChain = regexp.MustCompile(`nftables chain (\w+ [-\w]+ [-\w]+) has`)
-	reportedRoute = regexp.MustCompile(`the route ([0-9a-f.:]+/\d+) `)
-)
-
 const admitDNS = `{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"admit-dns"},"spec":{"podSelector":{"matchLabels":` +
 	`{"k8s-app":"kube-dns"}},"ingress":[{"ports":[{"port":53,"protocol":"UDP"},{"port":53}]}]}}`
 
@@ -109,22 +102,22 @@ func (a Advisor) forNetworkReport(trouble addons.Trouble) []Suggestion {
 	restartProxy := a.adviseInWorkload("restart the kube-proxy of that Node, which writes all its rules again:",
 		"-n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=%s", trouble.Node)
 	firewall := advice("if it lasts, check the routes and the firewall of Node " + trouble.Node + ", and the network between the nodes")
-	switch chain, route := reportedChain.FindStringSubmatch(trouble.Cause), reportedRoute.FindStringSubmatch(trouble.Cause); {
-	case chain != nil:
-		return onNode("nft " + shell.Quote("add chain "+chain[1]+" { policy accept; }"))
-	case route != nil:
-		return onNode("ip route flush exact " + route[1])
-	case strings.Contains(trouble.Cause, "net.ipv6.conf.all.forwarding"):
+	switch fault := trouble.Fault; {
+	case fault == foreign.ChainDrops && trouble.Obstacle != "":
+		return onNode("nft " + shell.Quote("add chain "+trouble.Obstacle+" { policy accept; }"))
+	case fault == foreign.RouteDiscards && trouble.Obstacle != "":
+		return onNode("ip route flush exact " + shell.Quote(trouble.Obstacle))
+	case fault == foreign.ForwardingOff:
 		return onNode("sysctl net.ipv6.conf.all.forwarding=1")
-	case strings.HasPrefix(trouble.Cause, addons.PodsCutOff):
+	case fault == foreign.PodsCutOff, fault == foreign.ChainDrops, fault == foreign.RouteDiscards:
 		return []Suggestion{firewall}
-	case strings.HasPrefix(trouble.Cause, addons.ServicesFail):
+	case fault == foreign.ServicesFail:
 		return append(restartProxy, firewall)
-	case strings.Contains(trouble.Cause, "NetworkPolicy"):
+	case fault == foreign.DNSDenied:
 		steps := a.adviseInWorkload("add a policy that admits queries:", "apply -f -")
 		steps[2] = run("echo %s | kubectl --kubeconfig %s -n kube-system apply -f -", admitDNS, a.Tree.Cluster.Name+".kubeconfig")
 		return steps
-	case strings.Contains(trouble.Cause, "no longer resolves"):
+	case fault == foreign.DNSUnresolved:
 		return append(a.adviseInWorkload("read the log of CoreDNS:", "-n kube-system logs -l k8s-app=kube-dns --tail 20"), a.forCorefile()...)
 	}
 	// A rollout keeps DNS up for the other nodes.

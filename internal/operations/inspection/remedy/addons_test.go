@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -17,42 +18,50 @@ import (
 )
 
 func TestOutagesOfAddonsHaveCures(t *testing.T) {
-	const (
-		dns   = "DNS is down; coredns has 0 of 2 Pods ready: Pod kube-system/coredns-a on Node n: "
-		agent = "slipway-network has 2 of 3 Pods ready: Pod kube-system/slipway-network-a on Node n: "
-	)
+	dns := func(trouble addons.Trouble) addons.View {
+		return addons.View{Addons: []addons.Addon{{Name: addons.CoreDNS, Desired: 2, Trouble: trouble}}}
+	}
+	agent := func(answer string) addons.View {
+		trouble := addons.Trouble{Pod: "slipway-network-a", Node: "n"}.WithAnswer(answer)
+		return addons.View{DNSServed: true, Addons: []addons.Addon{{Name: addons.Network, Desired: 3, Ready: 2, Trouble: trouble}, {Name: addons.KubeProxy}}}
+	}
+	served := func(list ...addons.Addon) addons.View { return addons.View{DNSServed: true, Addons: list} }
+	const pod, reinstall = "coredns-a", addons.ReinstallAnnotation
+	network, proxy, coreDNS := addons.Addon{Name: addons.Network}, addons.Addon{Name: addons.KubeProxy}, []addons.Addon{{Name: addons.CoreDNS}}
+	unmounted := addons.KubeletFault(pod, `MountVolume.SetUp failed: configmap "coredns" not found`)
 	machine := clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Name: "cp", Labels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}}
 	machine.Spec.InfrastructureRef.Kind = "HostMachine"
 	machine.Status.Conditions = []metav1.Condition{conditions.True(clusterv1.NodeReadyCondition, "Ready", "")}
-	for reason, cures := range map[string]map[string]string{
-		addons.NotServingReason: {
-			dns + "the Node does not report":                   "delete pod coredns-a --wait=false",
-			"DNS is down; coredns is scaled to 0; other":       "scale deployment coredns --replicas=2",
-			"DNS is down; the Service kube-dns does not exist": addons.ReinstallAnnotation + "=coredns",
-			"DNS is down; the Service kube-dns selects no Pod": "set selector service kube-dns",
-			"kube-proxy does not exist":                        addons.ReinstallAnnotation + "=kube-proxy",
-			"kube-proxy selects no Node":                       "rollout undo daemonset kube-proxy",
-			"slipway-network does not exist":                   `'jsonpath={.data.network\.yaml}' | kubectl --kubeconfig demo.kubeconfig apply -f -`,
+	for _, c := range []struct {
+		view addons.View
+		cure string
+	}{
+		{dns(addons.Trouble{Pod: pod, Node: "n", NodeSilent: true}), "delete pod coredns-a --wait=false"},
+		{addons.View{Addons: []addons.Addon{{Name: addons.CoreDNS, Absence: addons.ScaledToZero}}}, "scale deployment coredns --replicas=2"},
+		{addons.View{Addons: coreDNS, DNSAbsence: addons.Deleted}, reinstall + "=coredns"},
+		{addons.View{Addons: coreDNS, DNSAbsence: addons.OfNoPod}, "set selector service kube-dns"},
+		{served(network), reinstall + "=kube-proxy"},
+		{served(network, addons.Addon{Name: addons.KubeProxy, Absence: addons.OnNoNode}), "rollout undo daemonset kube-proxy"},
+		{
+			addons.View{DNSServed: true, NetworkDeleted: true, Addons: []addons.Addon{proxy}},
+			`'jsonpath={.data.network\.yaml}' | kubectl --kubeconfig demo.kubeconfig apply -f -`,
 		},
-		addons.FailingReason: {
-			"DNS is down; coredns has 0 of 2 Pods ready: exceeded quota":    "rollout restart deployment coredns",
-			"kube-proxy has 2 of 3 Pods ready":                              "rollout restart daemonset kube-proxy",
-			dns + "container coredns exits with code 1 (Error)":             "delete configmap coredns --ignore-not-found && kubectl annotate",
-			dns + `MountVolume.SetUp failed: configmap "coredns" not found`: addons.ReinstallAnnotation + "=coredns",
-		},
-		addons.NetworkFailingReason: {
-			agent + "Services fail: kube-proxy hangs":                                            "k8s-app=kube-proxy --field-selector spec.nodeName=n",
-			agent + "DNS fails: the Service kube-dns at 10.96.0.10 does not answer":              "rollout restart deployment coredns",
-			agent + "DNS fails: NetworkPolicy kube-system/deny admits no queries":                "admit-dns",
-			agent + "Pods are cut off: the nftables chain ip filter FORWARD has the policy drop": "nft 'add chain ip filter FORWARD { policy accept; }'",
-		},
+		{dns(addons.Trouble{Cause: "exceeded quota"}), "rollout restart deployment coredns"},
+		{served(addons.Addon{Name: addons.KubeProxy, Desired: 1, Trouble: addons.Trouble{Cause: "denied"}}), "rollout restart daemonset kube-proxy"},
+		{dns(addons.Trouble{Pod: pod, Node: "n", Cause: "x", Fault: addons.Exits}), "delete configmap coredns --ignore-not-found && kubectl annotate"},
+		{dns(addons.Trouble{Pod: pod, Node: "n", Cause: "x", Fault: unmounted}), reinstall + "=coredns"},
+		{agent("Services fail: kube-proxy hangs"), "k8s-app=kube-proxy --field-selector spec.nodeName=n"},
+		{agent("DNS fails: the Service kube-dns at 10.96.0.10 does not answer"), "rollout restart deployment coredns"},
+		{agent("DNS fails: NetworkPolicy kube-system/deny admits no queries"), "admit-dns"},
+		{agent("Pods are cut off: the nftables chain ip filter FORWARD has the policy drop"), "nft 'add chain ip filter FORWARD { policy accept; }'"},
+		{agent("Pods are cut off: the route fd00:1::/64 of another program discards their packets"), "ip route flush exact fd00:1::/64"},
 	} {
-		for message, cure := range cures {
-			tree := clustertree.Tree{Cluster: &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}, Machines: []clusterv1.Machine{machine}}
-			tree.Cluster.Status.Conditions = []metav1.Condition{conditions.False(addons.ReadyCondition, reason, message)}
-			if got := fmt.Sprint(Advisor{Tree: tree}.forAddons(diagnosis.AddonProblems(tree)[0])); !strings.Contains(got, cure) {
-				t.Errorf("%s: %s", message, got)
-			}
+		tree := clustertree.Tree{Cluster: &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}, Machines: []clusterv1.Machine{machine}}
+		c.view.Read = true
+		tree.Cluster.Status.Conditions, _ = c.view.Conditions(addons.Circumstances{Now: time.Now(), Expected: addons.Names})
+		tree.Cluster.Status.Conditions[0].Message = "" // the facts alone select the cure
+		if got := fmt.Sprint(Advisor{Tree: tree}.forAddons(diagnosis.AddonProblems(tree)[0])); !strings.Contains(got, c.cure) {
+			t.Errorf("%v: want %s in %s", tree.Cluster.Status.Conditions, c.cure, got)
 		}
 	}
 }

@@ -108,11 +108,11 @@ func (a Advisor) editGroup(cause diagnosis.Problem, text string) []Suggestion {
 
 // forNodeStart returns nil unless a Node waits for a cloud controller or a Pod network.
 func (a Advisor) forNodeStart(cause diagnosis.Problem) (steps []Suggestion) {
-	if cause.Kind != clusterv1.MachineKind || a.Tree.Cluster == nil {
+	if a.Tree.Cluster == nil {
 		return nil
 	}
 	var missing []string
-	for _, wait := range nodestart.WaitsIn(cause.Condition.Message) {
+	for _, wait := range cause.StartWaits() {
 		switch {
 		case wait.Pod != "":
 			steps = append(steps, a.forStartPod(wait)...)
@@ -143,7 +143,7 @@ func (a Advisor) forNodeStart(cause diagnosis.Problem) (steps []Suggestion) {
 
 // forStartPod does not suggest kubectl logs for a Node without a cloud controller, to which the API server has no address.
 func (a Advisor) forStartPod(wait nodestart.Wait) []Suggestion {
-	if strings.HasPrefix(wait.Pod, addons.Network) && strings.HasPrefix(wait.Cause, addons.ImageMissing) {
+	if strings.HasPrefix(wait.Pod, addons.Network) && wait.Fault.LacksImage() {
 		return append(a.adviseInWorkload("the image of Slipway's Pod network is in no registry; remove the label cni from the Cluster, and that network:",
 			"-n %s delete daemonset %s", wait.Namespace, addons.Network),
 			advice("then apply a HelmChartProxy for a Pod network such as Calico or Cilium; see docs/guides/charts.md#pod-network-and-cloud-controller"))
@@ -151,11 +151,11 @@ func (a Advisor) forStartPod(wait nodestart.Wait) []Suggestion {
 	steps := a.adviseInWorkload("read the events of the Pod:", "-n %s describe pod %s", wait.Namespace, wait.Pod)
 	const log = "read its log in /var/log/pods on its node, and "
 	switch {
-	case wait.Cause == nodestart.Starting:
+	case wait.Fault == nodestart.Starting:
 		return steps
-	case strings.HasPrefix(wait.Cause, addons.ImageMissing):
+	case wait.Fault.LacksImage():
 		return append(steps, advice("correct the image in the values of its chart or in its manifest, or let the nodes reach its registry"))
-	case strings.HasPrefix(wait.Cause, addons.Unschedulable):
+	case wait.Fault == addons.Unschedulable:
 		return append(steps, advice("let it tolerate the taints of a new Node: "+nodestart.Taint+", "+corev1.TaintNodeNotReady+" and that of the control plane"))
 	case wait.Part == nodestart.CloudController:
 		return append(steps, advice(log+"correct its settings, or the rights of its machine in the cloud"))

@@ -11,7 +11,7 @@ import (
 )
 
 func (a Advisor) forWebhook(cause diagnosis.Problem) []Suggestion {
-	webhook := podadmission.In(cause.Condition)
+	webhook := podadmission.In(cause.Facts)
 	steps, kind := []Suggestion{advice("bring back the server that the webhook calls:")}, strings.ToLower(webhook.Kind)
 	if kind == "" {
 		return append(steps, a.runInWorkload("get mutatingwebhookconfigurations,validatingwebhookconfigurations -o yaml")...)
