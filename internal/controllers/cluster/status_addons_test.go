@@ -44,7 +44,9 @@ func TestAddonsCondition(t *testing.T) {
 			Cluster: &clusterv1.Cluster{}, Machines: []*clusterv1.Machine{{Spec: clusterv1.MachineSpec{ProviderID: "docker:////a"}}},
 			Addons: &addons.View{Read: true, Addons: []addons.Addon{{Name: addons.KubeProxy, Image: "p:v1.37.1_a"}, {Name: addons.CoreDNS, Image: "c:v9.0.0"}}},
 		}
-		s.Cluster.Status.Conditions = []metav1.Condition{conditions.True(addons.ReadyCondition, "Last", "")}
+		s.Cluster.Status.Conditions = []metav1.Condition{
+			conditions.True(addons.ReadyCondition, "Last", ""), conditions.True("slipway.dev/AddonPod.Pod.coredns-a", "Exits", ""),
+		}
 		s.ControlPlane.Object = &contract.Object{Contract: contract.V1Beta2, Unstructured: &unstructured.Unstructured{
 			Object: map[string]any{"kind": "KubeadmControlPlane", "spec": map[string]any{"version": "v1.37.1+a"}},
 		}}
@@ -52,6 +54,9 @@ func TestAddonsCondition(t *testing.T) {
 		all := Plan(s).Status.Conditions
 		if got := ptr.Deref(conditions.Find(all, addons.ReadyCondition), metav1.Condition{}); got.Reason != c.reason {
 			t.Errorf("%s: %+v; want %s", name, got, c.reason)
+		}
+		if kept := addons.FindingIn(all).Pod != ""; kept != (c.reason == "Last") {
+			t.Errorf("%s: the last facts are kept: %t", name, kept)
 		}
 		if s.Addons = nil; *conditions.Find(Plan(s).Status.Conditions, clusterv1.AvailableCondition) != *conditions.Find(all, clusterv1.AvailableCondition) {
 			t.Errorf("%s: the add-ons change Available", name)

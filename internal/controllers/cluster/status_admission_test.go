@@ -30,9 +30,9 @@ func TestAdmissionIsProbedOnlyOnSuspicion(t *testing.T) {
 	s.Addons.Addons = []addons.Addon{{Desired: 1}}
 	expect("an add-on lacks a Pod", true, 0)
 	s.Addons.Addons, s.Webhook = nil, &podadmission.Webhook{Name: "pods.example.com"}
-	expect("refused", true, 1)
+	expect("refused", true, 2)
 	s.Webhook = nil
-	expect("after a restart", true, 1)
+	expect("after a restart", true, 2)
 	s.Webhook = &podadmission.Webhook{}
 	expect("admitted again", false, 0)
 	machine.Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"a","change":"b","step":"Verifying"}`}

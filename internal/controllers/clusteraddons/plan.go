@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 )
@@ -27,6 +28,8 @@ const (
 	settledRecheck = 5 * time.Minute
 	// waitRecheck is for images and volumes, and startRecheck for new CRDs and Nodes. They cause no events.
 	waitRecheck, startRecheck = 10 * time.Second, time.Second
+	// lackingTimeout covers a provider that assigns addresses, and a kubelet that has yet to list a delivered image.
+	lackingTimeout = 5 * time.Minute
 )
 
 var clusterKind = clusterv1.GroupVersion.WithKind("Cluster")
@@ -41,8 +44,8 @@ func decide(s Snapshot) plan.Decision {
 	switch held := hold(s.Cluster); {
 	case held != nil:
 		return *held
-	case s.ConnectionError != "":
-		return plan.Wait(clusterv1.ConnectionDownReason, s.ConnectionError).RecheckAt(s.Now.Add(waitRecheck))
+	case s.ConnectionError != "": // the Cluster reports on its connection
+		return plan.Wait(clusterv1.ConnectionDownReason, s.ConnectionError).AsPlanned().RecheckAt(s.Now.Add(waitRecheck))
 	case s.ReadError != "":
 		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).RecheckAt(s.Now.Add(waitRecheck))
 	case hasLostRecord(s):
@@ -86,10 +89,24 @@ func decide(s Snapshot) plan.Decision {
 	if len(actions) > 0 {
 		return plan.Act("ChangingAddons", "", actions...)
 	}
-	if open := report.In(addons.Queued, addons.Changing, addons.Lacking); len(open) > 0 {
-		return plan.Wait(addons.StartingReason, "not installed yet: "+strings.Join(open, ", ")).RecheckAt(s.Now.Add(recheck))
+	return outcomeOf(s, report).RecheckAt(s.Now.Add(recheck))
+}
+
+// outcomeOf is for a plan without actions.
+func outcomeOf(s Snapshot, report addons.Report) plan.Decision {
+	open, last := report.In(addons.Queued, addons.Changing, addons.Lacking), outcomes.Of(s.Cluster.Status.Conditions, addons.Installer)
+	message := "not installed yet: " + strings.Join(open, ", ")
+	switch {
+	case len(open) == 0:
+		return plan.Converge("AddonsInstalled")
+	case !slices.ContainsFunc(s.Nodes, func(node corev1.Node) bool { return addons.RunsPods(node.Spec.ProviderID) }): // as in memory
+		return plan.Wait(addons.StartingReason, message).AsPlanned()
+	case len(report.In(addons.Lacking)) == 0:
+		return plan.Wait(addons.StartingReason, message)
+	case last != nil && last.Reason == addons.LackingReason && (last.State == outcomes.Blocked || s.Now.Sub(last.LastTransitionTime.Time) >= lackingTimeout):
+		return plan.Block(addons.LackingReason, report.Summary())
 	}
-	return plan.Converge("AddonsInstalled").RecheckAt(s.Now.Add(recheck))
+	return plan.Wait(addons.LackingReason, report.Summary())
 }
 
 func writeReport(cluster *clusterv1.Cluster, report addons.Report) []plan.Action {

@@ -29,7 +29,7 @@ const maxQueueTime = 2 * time.Minute
 
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane"
 
-// hold returns the decision for a Cluster whose workload cluster is left alone.
+// hold returns the decision for a Cluster whose workload cluster is left alone. Other controllers report if that lasts too long.
 func hold(cluster *clusterv1.Cluster) *plan.Decision {
 	switch paused, why := lifecycle.Paused(cluster, cluster); {
 	case !addons.Managed(cluster):
@@ -39,9 +39,9 @@ func hold(cluster *clusterv1.Cluster) *plan.Decision {
 	case paused:
 		return new(plan.Wait(clusterv1.PausedReason, why))
 	case restore.InProgress(cluster):
-		return new(plan.Wait(clusterv1.RestoringEtcdReason, "the add-ons are checked after the restore"))
+		return new(plan.Wait(clusterv1.RestoringEtcdReason, "the add-ons are checked after the restore").AsPlanned())
 	case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
-		return new(plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, "the API server of the workload cluster has not answered yet"))
+		return new(plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, "the API server of the workload cluster has not answered yet").AsPlanned())
 	}
 	return nil
 }

@@ -56,17 +56,18 @@ type Status struct{}
 // Plan evicts at most one Pod.
 func Plan(s Snapshot) plan.Plan[Status] { return plan.New(decide(s), Status{}) }
 
+// decide may wait for any time: AddonsReady reports Pods that are unscheduled or unreadable, and a budget is the user's choice.
 func decide(s Snapshot) plan.Decision {
 	used := nodesOf(s.Pods)
 	switch {
 	case s.ReadError != "":
-		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).RecheckAt(s.Now.Add(recheckInterval))
+		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).AsPlanned().RecheckAt(s.Now.Add(recheckInterval))
 	case hasSlowProbe(s):
 		return quickenProbe(s)
 	case s.Set == nil || replicas(s.Set) < 2 || !asksToSpread(s.Set.Spec.Template.Spec):
 		return plan.Converge("NothingToSpread")
 	case len(s.Pods) != replicas(s.Set) || slices.Contains(used, ""):
-		return plan.Wait("WaitingForPods", "not all Pods of CoreDNS have a Node")
+		return plan.Wait("WaitingForPods", "not all Pods of CoreDNS have a Node").AsPlanned()
 	case len(used) == 1:
 		return spread(s, used[0])
 	// A Pod that its new Node rejects must not reset the count.
@@ -93,7 +94,7 @@ func spread(s Snapshot, crowded string) plan.Decision {
 	case s.Now.Before(past.Last.Add(pauses[past.Count])):
 		return plan.Wait("WaitingToSpreadDNS", reason).RecheckAt(past.Last.Add(pauses[past.Count]))
 	case budget != "":
-		return plan.Wait("WaitingToSpreadDNS", reason+", and PodDisruptionBudget "+budget+" allows no eviction").RecheckAt(s.Now.Add(recheckInterval))
+		return plan.Wait("WaitingToSpreadDNS", reason+", and PodDisruptionBudget "+budget+" allows no eviction").AsPlanned().RecheckAt(s.Now.Add(recheckInterval))
 	}
 	// The count comes first, so no crash causes a loop. Its precondition also fails if the number of ready Pods has changed.
 	next := records.Encode(attempts{Nodes: choice, Count: past.Count + 1, Last: s.Now.UTC().Truncate(time.Second)})

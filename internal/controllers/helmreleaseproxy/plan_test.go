@@ -27,3 +27,12 @@ func TestTimeoutInMemoryNamesItsCause(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyATimeoutIsStatedAsOne(t *testing.T) {
+	for message, want := range map[string]bool{"Deployment web is not ready: context deadline exceeded": true, "the values are invalid": false} {
+		s := Snapshot{Cluster: &clusterv1.Cluster{}, Release: &helmv1.HelmReleaseProxy{}, Job: &charts.Job{Err: &helm.Error{Message: message}}}
+		if _, got := charts.TimedOut.First(status(s, failure(s).Outcome).Conditions); got != want {
+			t.Errorf("%s: got %t", message, got)
+		}
+	}
+}

@@ -78,7 +78,8 @@ func TestAddonsWaitForImages(t *testing.T) {
 	if late := updateAddons(s); late.Outcome.Kind != plan.Blocked || addonsUpToDateCondition(s, late.Outcome).Reason != "AddonImagesNotDelivered" {
 		t.Errorf("after a failed delivery: %+v", late)
 	}
-	if named := addons.UndeliveredImages.In(undeliveredImages(s, *addonsUpToDateCondition(s, plan.Outcome{}))); len(named) != 2 || named[1].Subject.Name != "host" {
+	named := addons.UndeliveredImages.In(undeliveredImages(s, *addonsUpToDateCondition(s, plan.Outcome{})))
+	if len(named) != 2 || named[1].Subject.Name != "host" {
 		t.Errorf("the facts name %v", named)
 	}
 	for name, waits := range map[string]bool{addons.Network: true, addons.MetricsServer: true, addons.KubeProxy: false, addons.CoreDNS: false} {

@@ -12,15 +12,18 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials/kubeletserving"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 )
+
+const name = "kubeletcertificates"
 
 // Controller returns the controller that approves serving certificates of kubelets.
 func Controller() engine.Controller[Snapshot, Status] {
 	return engine.Controller[Snapshot, Status]{
-		Name: "kubeletcertificates", Kind: clusterv1.GroupVersion.WithKind("Cluster"),
+		Name: name, Kind: clusterv1.GroupVersion.WithKind("Cluster"),
 		Inputs: []engine.Input{
 			engine.Watches(&clusterv1.Cluster{}, func(_ context.Context, _ engine.Reader, cluster client.Object) []engine.Key {
-				if !kubeletserving.Enabled(cluster) {
+				if !concerns(cluster.(*clusterv1.Cluster)) {
 					return nil
 				}
 				return []engine.Key{client.ObjectKeyFromObject(cluster)}
@@ -48,6 +51,11 @@ func Controller() engine.Controller[Snapshot, Status] {
 		},
 		Plan: Plan,
 	}
+}
+
+// concerns includes a Cluster that no longer asks for approvals, until a plan has removed its outcome.
+func concerns(cluster *clusterv1.Cluster) bool {
+	return kubeletserving.Enabled(cluster) || outcomes.Of(cluster.Status.Conditions, name) != nil
 }
 
 func watchedMachineFields(object client.Object) string {

@@ -12,6 +12,7 @@ import (
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
@@ -71,7 +72,7 @@ func Problems(tree clustertree.Tree) []Problem {
 }
 
 // besideRollouts are the controllers of a Cluster without which its machines still change, so that they end no wait for those.
-var besideRollouts = []string{"dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates"}
+var besideRollouts = []string{addons.Installer, "dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates"}
 
 // ClusterProblems returns the problems of the Cluster itself: a pause, a hook, or a missing object. Its other conditions
 // summarize other objects.

@@ -46,6 +46,7 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 	for _, c := range (podadmission.Webhook{Name: "all.example.com", Kind: podadmission.Validating, Configuration: "policy"}).Refusal() {
 		webhook = append(webhook, fmt.Sprintf("Cluster/demo %s %s %s %s", c.Type, c.Status, c.Reason, c.Message))
 	}
+	refusing := unready("a", webhook...)
 	for name, c := range map[string]struct {
 		changes []string
 		// The patterns match the messages of all findings, and the commands with their effects.
@@ -77,14 +78,14 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 			},
 			"^its certificates have expired", "repair machine a", "recover",
 		},
-		"unreachable":      {with(unready("a", lost, noDNS), webhook...), `^no API\|$`, "readyz", "cure"},
+		"unreachable":      {with(refusing, lost, noDNS), `^no API\|$`, "readyz", "cure"},
 		"unreachable host": {[]string{lost, off}, "^Host server-a", "host check", ""},
-		"webhook":          {with(unready("a", member), webhook...), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},
+		"webhook":          {with(refusing, member), "^webhook all.example.com", "patch validatingwebhookconfiguration policy .*Ignore.* cure", "repair"},
 		"webhook in update": {
-			with(unready("a", webhook...), "Machine/a @"+inplace.RecordAnnotation+` {"id":"a","change":"b","step":"Verifying"}`, "Machine/a Updating True Updating x"),
+			with(refusing, "Machine/a @"+inplace.RecordAnnotation+` {"id":"a","change":"b","step":"Verifying"}`, "Machine/a Updating True Updating x"),
 			"^webhook all.example.com", "", "",
 		},
-		"webhook on dead host": {with(unready("a", silent, off), webhook...), "^Host server-a.*webhook", "host check.*patch", ""},
+		"webhook on dead host": {with(refusing, silent, off), "^Host server-a.*webhook", "host check.*patch", ""},
 		"restart":              {[]string{edited}, "", "rollout restart", ""},
 		"restart with volume":  {[]string{edited, volume}, "", "", "rollout restart"},
 	} {
