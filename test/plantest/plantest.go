@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/messages"
 )
 
 var update = flag.Bool("update", false, "write the current plans to the golden files")
@@ -72,7 +73,7 @@ func GoldenIn[Snapshot, Status any](t *testing.T, folder string, controller Cont
 }
 
 // CheckPlan plans twice for a snapshot and checks the invariants of all plans: the same snapshot leads to
-// the same plan, Plan does not change the snapshot, and the plan is valid.
+// the same plan, Plan does not change the snapshot, the plan is valid, and no message in the snapshot decides.
 func CheckPlan[Snapshot, Status any](t *testing.T, controller Controller[Snapshot, Status], raw []byte) plan.Plan[Status] {
 	t.Helper()
 	snapshot := decode[Snapshot](t, raw)
@@ -87,6 +88,9 @@ func CheckPlan[Snapshot, Status any](t *testing.T, controller Controller[Snapsho
 	}
 	for _, violation := range plan.Validate(first) {
 		t.Errorf("the plan is not valid: %s", violation)
+	}
+	if difference := messages.Difference("", "", snapshot, first, controller.Plan); difference != "" {
+		t.Error(difference)
 	}
 	if controller.Invariants != nil {
 		for _, violation := range controller.Invariants(snapshot, first) {

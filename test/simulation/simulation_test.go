@@ -4,6 +4,8 @@ package simulation
 
 import (
 	"errors"
+	"flag"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -149,3 +151,22 @@ func TestDefectIsFound(t *testing.T) {
 		t.Errorf("want one step:\n%s", shrunk)
 	}
 }
+
+// Most seeds have a fault within minutes, which ends the check for false alarms. Without their faults, it lasts to the end.
+func TestRunsWithoutFaultsNeedNoAction(t *testing.T) {
+	t.Parallel()
+	for _, kind := range Kinds {
+		t.Run(kind.Name, func(t *testing.T) {
+			r, _ := setUp(t, kind.Name)
+			for seed := uint64(1); seed <= *ordinarySeeds; seed++ {
+				scenario := kind.Draw(seed)
+				scenario.Steps = slices.DeleteFunc(slices.Clone(scenario.Steps), func(step core.Step) bool { return !core.IsOrdinary(step) })
+				if result := r.RunScenario(kind, seed, scenario, false); result.Violation != nil {
+					t.Error(result)
+				}
+			}
+		})
+	}
+}
+
+var ordinarySeeds = flag.Uint64("ordinary-seeds", 1, "the number of seeds of each kind that run without their faults")

@@ -12,7 +12,10 @@ var Kind = &core.Kind{
 	Name: "addons", SeedsInCI: 3, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
 }
 
-func init() { core.AddSteps(addonSteps) }
+func init() {
+	core.AddSteps(addonSteps)
+	core.MarkOrdinary(selectStep, classStep, podStep, copyStep)
+}
 
 // The invariants that these runs add.
 const (

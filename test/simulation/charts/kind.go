@@ -11,7 +11,10 @@ var Kind = &core.Kind{
 	Regressions: []uint64{18, 99}, // a failed correction reached a second broken Cluster after the first had left
 }
 
-func init() { core.AddSteps(chartSteps) }
+func init() {
+	core.AddSteps(chartSteps)
+	core.MarkOrdinary(goodStep)
+}
 
 // The invariants that these runs add.
 const (

@@ -31,6 +31,10 @@ type APIFaults struct {
 	LateWritesUntil time.Time
 }
 
+func (f APIFaults) active(now time.Time) bool {
+	return f.conflicts+f.throttling+f.lostRequests+f.lostResponses > 0 || f.lateDeletesUntil.After(now) || f.LateWritesUntil.After(now)
+}
+
 // apiClient connects one process to an API server. Between two requests of a reconcile, other events
 // may run and the process may die.
 type apiClient struct {

@@ -40,7 +40,7 @@ import (
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/pools"
-	"github.com/slipway-project/slipway/test/simulation/messages"
+	"github.com/slipway-project/slipway/test/messages"
 )
 
 func Adapt[Snapshot, Status any](next bool, c engine.Controller[Snapshot, Status]) forecast.Controller {

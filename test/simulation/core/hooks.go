@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/forecast"
@@ -33,8 +32,6 @@ type Hooks struct {
 	OnKubeletStart []func(*Instance)
 	// OnVersion is called when an instance begins to run a version.
 	OnVersion []func(*Instance)
-	// OnEvent gets the events of the controllers.
-	OnEvent []func(object runtime.Object, eventType, reason, action, note string)
 	// UnmetGoals returns further reasons why the cluster has not converged.
 	UnmetGoals []func(cluster *unstructured.Unstructured) []string
 

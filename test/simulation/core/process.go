@@ -302,5 +302,8 @@ func (p *Process) reconcile(t workItem) {
 	if result.RequeueAfter > 0 {
 		p.Enqueue(t.stepper, t.key, result.RequeueAfter)
 	}
+	if result.Object != nil || result.RequeueAfter == 0 { // otherwise the engine has waited for its cache
+		sim.noteOutcome(stepper.Kind().GroupKind(), result)
+	}
 	sim.Invariants.checkReconcile(result)
 }

@@ -3,8 +3,6 @@
 package core
 
 import (
-	"fmt"
-
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -15,9 +13,6 @@ import (
 type secretScanner struct{ sim *Simulation }
 
 func (s *secretScanner) Eventf(object, _ runtime.Object, eventType, reason, action, note string, arguments ...any) {
-	for _, hook := range s.sim.Hooks.OnEvent {
-		hook(object, eventType, reason, action, fmt.Sprintf(note, arguments...))
-	}
 	s.scan(note, arguments)
 }
 

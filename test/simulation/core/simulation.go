@@ -50,6 +50,7 @@ type Simulation struct {
 	// RotationRequested is true once the user has requested new authorities.
 	RotationRequested          bool
 	garbageCollectionScheduled bool
+	verdicts                   verdictChecks
 }
 
 // Timeline is the part of a run that its management clusters share.
@@ -69,6 +70,8 @@ type Timeline struct {
 	Log           *strings.Builder
 	startedAt     time.Time
 	Violation     *Violation
+	// hadFault is true since the first step that is not ordinary.
+	hadFault bool
 }
 
 // Epoch is the start of simulated time.
@@ -156,6 +159,7 @@ func (sim *Simulation) RunNext(end time.Time) bool {
 	if sim.Violation != nil || len(sim.events) == 0 || sim.events[0].at.After(end) {
 		return false
 	}
+	sim.checkAllVerdicts(sim.events[0].at)
 	next, _ := heap.Pop(&sim.events).(event)
 	if next.at.After(sim.Now) {
 		sim.Now = next.at
@@ -169,6 +173,7 @@ func (sim *Simulation) RunUntil(end time.Time) {
 	for sim.RunNext(end) {
 	}
 	if sim.Violation == nil && sim.Now.Before(end) {
+		sim.checkAllVerdicts(end)
 		sim.Now = end
 	}
 }

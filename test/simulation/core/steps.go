@@ -44,12 +44,29 @@ type StepType struct {
 // StepTypes has the steps of all kinds of runs, by name.
 var StepTypes = map[string]StepType{}
 
-func init() { AddSteps(userActions, classActions, poolActions, firstMachineActions, faults) }
+func init() {
+	AddSteps(userActions, classActions, poolActions, firstMachineActions, faults)
+	MarkOrdinary("the user scales the workers", "the user scales the control plane", "the user upgrades the control plane",
+		"the user upgrades everything at once", "the user changes the template of the workers", "the user deletes a worker Machine",
+		"the user annotates a worker for deletion and scales down", "the user cordons a worker and deletes its Machine", "the user rotates the authorities",
+		"the user deletes the Cluster", "the user upgrades the topology", "the user changes a variable of the topology", "the user changes labels in the class",
+		"the user edits a template of the class", "the user scales the pool", "the user changes the image of the pool", "the user deletes the pool",
+		"the controllers are replaced by another version", "the cloud is slow")
+}
 
 // AddSteps is for the init function of a kind of runs. Its steps need the weight 0, or the main kind would draw them.
 func AddSteps(groups ...map[string]StepType) {
 	for _, group := range groups {
-		maps.Copy(StepTypes, group)
+		for name, stepType := range group {
+			do := stepType.Do
+			stepType.Do = func(sim *Simulation, step Step) {
+				if !ordinarySteps[name] {
+					sim.NoteFault()
+				}
+				do(sim, step)
+			}
+			StepTypes[name] = stepType
+		}
 	}
 }
 

@@ -16,7 +16,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(hostSteps()) }
+func init() {
+	core.AddSteps(hostSteps())
+	core.MarkOrdinary("the user deletes a Machine")
+}
 
 // The invariants that these runs add.
 const (

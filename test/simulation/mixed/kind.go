@@ -18,7 +18,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(mixedSteps) }
+func init() {
+	core.AddSteps(mixedSteps)
+	core.MarkOrdinary(snapshotPolicyStep, restartStep, adviceStep, awayStep)
+}
 
 // The invariants that these runs add.
 const (

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
@@ -37,11 +36,10 @@ const cureTimeout = 4 * updates.LongestFault
 
 // play runs the steps. Then the user, who only follows slipway why, must reach a healthy cluster.
 func play(sim *core.Simulation, _ uint64, start core.InitialCluster, steps []core.Step) {
-	m := &run{sim: sim, user: advisedUser{tried: map[string]int{}, events: map[types.UID]*unstructured.Unstructured{}}}
+	m := &run{sim: sim, user: advisedUser{tried: map[string]int{}}}
 	sim.Attach(m)
 	sim.Hooks.OnStart = append(sim.Hooks.OnStart, addSnapshots)
 	sim.Hooks.OnChange = append(sim.Hooks.OnChange, m.onChange)
-	sim.Hooks.OnEvent = append(sim.Hooks.OnEvent, m.onEvent)
 	sim.Hooks.UnmetGoals = append(sim.Hooks.UnmetGoals, m.unmetGoals)
 	m.restores, m.updates = restores.Attach(sim), updates.Attach(sim)
 	m.updates.Join(m.restores)

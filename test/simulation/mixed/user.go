@@ -4,18 +4,12 @@ package mixed
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -31,9 +25,7 @@ import (
 type advisedUser struct {
 	watching bool
 	// tried counts each advice that the user has followed. Among alternatives, they choose the least tried one.
-	tried map[string]int
-	// events has the last warning of a blocked controller for each object.
-	events     map[types.UID]*unstructured.Unstructured
+	tried      map[string]int
 	notBefore  time.Time
 	lastAnswer string
 	// toldOfLoss is true if no copy of the data can be used, and a command has reported that.
@@ -83,27 +75,9 @@ func (m *run) hasLostAllData() bool {
 	})
 }
 
-// onEvent keeps the warnings that slipway why reads.
-func (m *run) onEvent(object runtime.Object, eventType, reason, action, note string) {
-	if regarding, ok := object.(client.Object); ok && eventType == corev1.EventTypeWarning && action == "Plan" {
-		m.user.events[regarding.GetUID()] = &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "events.k8s.io/v1", "kind": "Event", "type": eventType, "reason": reason, "action": action, "note": note,
-			"regarding": map[string]any{"uid": string(regarding.GetUID())},
-		}}
-	}
-}
-
 // why returns the part of the explanation that has the root cause.
 func (m *run) why() remedy.Explanation {
-	objects := slices.Collect(maps.Values(m.user.events))
-	for _, kind := range clustertree.Kinds() {
-		objects = append(objects, m.sim.Store.All(kind)...)
-	}
-	tree, err := clustertree.New(objects, core.ClusterName)
-	if err != nil {
-		m.sim.ReportViolation(core.InvariantSimulator, "read the cluster: %v", err)
-		return remedy.Explanation{}
-	}
+	tree := m.sim.Tree(core.ClusterKey, m.sim.Now)
 	why := remedy.Advisor{Tree: tree}.Explain(clustertree.OfCluster(tree.Cluster))
 	for why.Child != nil {
 		why = *why.Child

@@ -17,7 +17,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(moveSteps) }
+func init() {
+	core.AddSteps(moveSteps)
+	core.MarkOrdinary(neighbourStep, settledStep)
+}
 
 // The invariants that these runs add.
 const (

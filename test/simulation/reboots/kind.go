@@ -15,7 +15,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(rebootSteps) }
+func init() {
+	core.AddSteps(rebootSteps)
+	core.MarkOrdinary(RebootStep, MaintainStep, patchStep, cancelStep, cordonStep)
+}
 
 // The invariants that these runs add.
 const (

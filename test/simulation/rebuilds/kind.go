@@ -17,7 +17,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(rebuildSteps) }
+func init() {
+	core.AddSteps(rebuildSteps)
+	core.MarkOrdinary(forceStep)
+}
 
 // The invariants that these runs add.
 const (

@@ -16,7 +16,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(restoreSteps) }
+func init() {
+	core.AddSteps(restoreSteps)
+	core.MarkOrdinary(snapshotStep, PolicyStep, FragmentStep)
+}
 
 // The invariants that these runs add.
 const (

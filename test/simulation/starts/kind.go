@@ -19,7 +19,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(startSteps) }
+func init() {
+	core.AddSteps(startSteps)
+	core.MarkOrdinary(inspectStep, protectStep, addStep)
+}
 
 // The invariants that these runs add.
 const (

@@ -17,7 +17,10 @@ import (
 // Kind describes these runs for the driver.
 var Kind = &core.Kind{Name: "transfers", SeedsInCI: 8, Scenarios: scenarios, DrawRandom: drawSteps, Play: play}
 
-func init() { core.AddSteps(steps) }
+func init() {
+	core.AddSteps(steps)
+	core.MarkOrdinary(MoveStep, backupStep)
+}
 
 // The invariants that these runs add.
 const (

@@ -20,7 +20,10 @@ var Kind = &core.Kind{
 	},
 }
 
-func init() { core.AddSteps(updateSteps) }
+func init() {
+	core.AddSteps(updateSteps)
+	core.MarkOrdinary(IfPossibleStep, ReplaceStep, PatchStep, MinorStep, FlagStep, FileStep, cordonStep, unavailableStep, updaterStep)
+}
 
 // The invariants that these runs add.
 const (

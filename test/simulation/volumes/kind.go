@@ -12,7 +12,10 @@ var Kind = &core.Kind{
 	Name: "volumes", SeedsInCI: 12, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
 }
 
-func init() { core.AddSteps(volumeSteps) }
+func init() {
+	core.AddSteps(volumeSteps)
+	core.MarkOrdinary(discardStep)
+}
 
 // The invariants that these runs add.
 const (

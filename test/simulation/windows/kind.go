@@ -10,7 +10,10 @@ import (
 // Kind describes these runs for the driver. The full tier has one seed for each change.
 var Kind = &core.Kind{Name: "windows", SeedsInCI: uint64(len(changes)), DrawRandom: drawSteps, Play: play}
 
-func init() { core.AddSteps(windowSteps) }
+func init() {
+	core.AddSteps(windowSteps)
+	core.MarkOrdinary(noSurgeStep, ageStep, overrideStep, patchStep)
+}
 
 // The invariants that these runs add.
 const (

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package simulation
+package messages_test
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/test/simulation/messages"
+	"github.com/slipway-project/slipway/test/messages"
 )
 
 // The check must detect a decision that reads a message, and accept one that quotes it.
