@@ -5,6 +5,27 @@ package mutant
 // The engine, and packages that several controllers use.
 var engineMutants = []Mutant{
 	{
+		Name: "block-not-published", Invariant: "a blocked controller needs action", Scenario: "lost certificate authority",
+		Description: "a block is published as a wait",
+		File:        "internal/engine/outcome.go",
+		Old:         "outcomes.Blocked, o.Awaited,",
+		New:         "outcomes.Waiting, o.Awaited,",
+	},
+	{
+		Name: "block-not-read", Invariant: "a blocked controller needs action", Scenario: "lost certificate authority",
+		Description: "the verdict ignores a block whose reason no table knows",
+		File:        "internal/operations/inspection/diagnosis/outcomes.go",
+		Old:         "o.State == outcomes.Blocked ||",
+		New:         "o.State == outcomes.Blocked && slices.Contains(blockedReasons, o.Reason) ||",
+	},
+	{
+		Name: "wait-needs-action", Invariant: "a run without faults needs no action", Scenario: "control plane scale-up",
+		Description: "each wait is published as a block",
+		File:        "internal/engine/outcome.go",
+		Old:         "outcomes.New(r.name, outcomes.Waiting,",
+		New:         "outcomes.New(r.name, outcomes.Blocked,",
+	},
+	{
 		Name: "no-barrier", Invariant: "no object is created twice", Step: "stale because", Scenario: "stale Machine cache during a scale-up",
 		Description: "a plan is made before the cache shows the writes of the previous one",
 		File:        "internal/engine/reconciler.go",

@@ -12,7 +12,7 @@ import (
 // secretScanner checks events and logs for secrets.
 type secretScanner struct{ sim *Simulation }
 
-func (s *secretScanner) Eventf(object, _ runtime.Object, eventType, reason, action, note string, arguments ...any) {
+func (s *secretScanner) Eventf(_, _ runtime.Object, _, _, _, note string, arguments ...any) {
 	s.scan(note, arguments)
 }
 
