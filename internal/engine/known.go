@@ -49,6 +49,8 @@ type KnownObjects struct {
 	mu       sync.Mutex
 	objects  map[knownKey]knownObject
 	inFlight map[knownKey]*inFlight
+	// present has the time at which the API server last had a polled Secret.
+	present map[Key]time.Time
 }
 
 const secretsResource, configMapsResource = "secrets", "configmaps"
@@ -71,7 +73,7 @@ type inFlight struct{ requests, writes int }
 func NewKnownObjects(server client.Reader, secrets, configMaps Versions, now func() time.Time) *KnownObjects {
 	return &KnownObjects{
 		Reader: server, versions: map[string]Versions{secretsResource: secrets, configMapsResource: configMaps}, now: now,
-		objects: map[knownKey]knownObject{}, inFlight: map[knownKey]*inFlight{},
+		objects: map[knownKey]knownObject{}, inFlight: map[knownKey]*inFlight{}, present: map[Key]time.Time{},
 	}
 }
 
@@ -79,6 +81,9 @@ func NewKnownObjects(server client.Reader, secrets, configMaps Versions, now fun
 type tolerance struct{ recent, missing bool }
 
 func (k *KnownObjects) Get(ctx context.Context, key Key, object client.Object, options ...client.GetOption) error {
+	if len(options) == 1 && options[0] == OnlyPresence() {
+		return k.checkPresence(ctx, key)
+	}
 	watched := len(options) == 1 && options[0] == Watched()
 	if _, ok := object.(*corev1.Secret); ok && (watched || len(options) == 0) {
 		return k.get(ctx, knownKey{secretsResource, key}, object, tolerance{recent: true, missing: watched})
@@ -215,6 +220,7 @@ func (k *KnownObjects) Start(ctx context.Context) error {
 }
 
 func (k *KnownObjects) evict(ctx context.Context) {
+	k.evictPresence()
 	k.mu.Lock()
 	all, now := maps.Clone(k.objects), k.now()
 	k.mu.Unlock()

@@ -167,7 +167,7 @@ func configsWithoutData(ctx context.Context, reader engine.Reader, cluster *clus
 }
 
 func isMissing(ctx context.Context, reader engine.Reader, secret engine.Key) (bool, error) {
-	err := reader.APIReader().Get(ctx, secret, &corev1.Secret{})
+	err := reader.APIReader().Get(ctx, secret, &corev1.Secret{}, engine.OnlyPresence())
 	if client.IgnoreNotFound(err) != nil {
 		return false, fmt.Errorf("read Secret %s: %w", secret.Name, err)
 	}

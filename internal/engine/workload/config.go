@@ -54,7 +54,7 @@ func readKubeconfig(ctx context.Context, reader client.Reader, cluster engine.Ke
 	secret := &corev1.Secret{}
 	if err := reader.Get(ctx, name, secret); err != nil {
 		if apierrors.IsNotFound(err) {
-			return nil, fmt.Errorf("Secret %s does not exist yet; the control plane's controller creates it once the Cluster has an endpoint, or you create it", name)
+			return nil, fmt.Errorf("Secret %s does not exist; the control plane's controller creates it if the Cluster has an endpoint, or you create it", name)
 		}
 		return nil, fmt.Errorf("read Secret %s: %w", name, stableError(err))
 	}
