@@ -85,9 +85,8 @@ func (a analysis) failedInstallation(waiting Problem) *Problem {
 }
 
 // hasStarted proves that the cluster has got both parts.
-func hasStarted(machine clusterv1.Machine) bool {
-	object := clustertree.OfMachine(machine)
-	return withStatus(object, clusterv1.NodeHealthyCondition, metav1.ConditionTrue) != nil && awaitedStart(object) == nil
+func hasStarted(m clusterv1.Machine) bool {
+	return conditions.HasStatus(m.Status.Conditions, clusterv1.NodeHealthyCondition, metav1.ConditionTrue) && len(nodestart.WaitsIn(m.Status.Conditions)) == 0
 }
 
 func (a analysis) keepsChartAway(object clustertree.Object, problem metav1.Condition) bool {

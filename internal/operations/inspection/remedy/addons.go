@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -44,10 +43,7 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("deliver the images of the add-ons to the nodes:"),
 			run("slipway addons enable %s %s%s", a.Tree.Cluster.Name, owner.Of, operations.NamespaceFlag(a.Tree.Cluster.Namespace))}
 	case trouble.Pod == "" && len(addons.ReportOf(a.Tree.Cluster).In(addons.Queued, addons.Changing)) > 0 && owner.Name == "":
-		return []Suggestion{
-			advice("the controllers write the add-ons when the Nodes are Ready; if the cluster refuses an object, correct the webhook, policy or quota:"),
-			run("slipway addons list %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)),
-		}
+		return a.listAddons("the controllers write the add-ons when the Nodes are Ready; if the cluster refuses an object, correct the webhook, policy or quota:")
 	case trouble.Pod == "" && trouble.Addon != "" && cause.NeedsAction:
 		return a.forRefusedPods(owner)
 	case trouble.Pod == "":
@@ -85,14 +81,11 @@ func AddonNotes(cluster metav1.Object) (notes []string) {
 func (a Advisor) forUndeliveredImages(cause diagnosis.Problem) []Suggestion {
 	inspect := []Suggestion{advice("the old add-ons continue to run, and the provider continues to try; conditions and events show why a delivery fails:")}
 	skip := []Suggestion{advice("or upgrade these workers; or, if they can pull the images from a registry, skip the delivery:")}
-	named := addons.UndeliveredImages.In(cause.Facts)
-	for _, machine := range a.Tree.Machines {
-		if slices.ContainsFunc(named, func(fact facts.Fact) bool { return fact.Subject.Name == machine.Name }) {
-			ref := machine.Spec.InfrastructureRef
-			kind, namespace := strings.ToLower(ref.Kind), operations.NamespaceFlag(machine.Namespace)
-			inspect = append(inspect, run("kubectl describe %s %s%s", kind, ref.Name, namespace))
-			skip = append(skip, run("kubectl annotate --overwrite %s %s%s %s=%s",
-				kind, ref.Name, namespace, addons.ImagesAnnotation, a.Tree.ControlPlane.DesiredVersion()))
+	for _, named := range addons.UndeliveredImages.In(cause.Facts) {
+		if infra := a.Tree.InfraMachines[named.Subject.Name]; infra != nil {
+			kind, name, namespace := strings.ToLower(infra.GetKind()), infra.GetName(), operations.NamespaceFlag(infra.GetNamespace())
+			inspect = append(inspect, run("kubectl describe %s %s%s", kind, name, namespace))
+			skip = append(skip, run("kubectl annotate --overwrite %s %s%s %s=%s", kind, name, namespace, addons.ImagesAnnotation, a.Tree.ControlPlane.DesiredVersion()))
 		}
 	}
 	return append(inspect, skip...)

@@ -27,6 +27,10 @@ func (a Advisor) nextInWorkload(arguments string, values ...any) Suggestion {
 	return a.runInWorkload(arguments, values...)[1]
 }
 
+func (a Advisor) listAddons(text string) []Suggestion {
+	return []Suggestion{advice(text), run("slipway addons list %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace))}
+}
+
 func (a Advisor) forAbsentAddon(name string, absence addons.Absence) (steps []Suggestion) {
 	cluster, namespace := a.Tree.Cluster, addons.WorkloadOf(name).Namespace
 	switch {
@@ -39,11 +43,9 @@ func (a Advisor) forAbsentAddon(name string, absence addons.Absence) (steps []Su
 	case absence == addons.OfNoPod:
 		steps = a.adviseInWorkload("select the Pods of CoreDNS again:", "-n kube-system set selector service kube-dns k8s-app=kube-dns")
 	case name == addons.Network && addons.Encrypts(cluster): // the plain manifest would not encrypt
-		steps = []Suggestion{advice("the controllers install it with encryption; this shows what they wait for:"),
-			run("slipway addons list %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))}
+		steps = a.listAddons("the controllers install it with encryption; this shows what they wait for:")
 	case name == addons.Network && addons.Selected(cluster, addons.Policies): // the plain manifest would remove the rights for policies
-		steps = []Suggestion{advice("the controllers install it again; this shows whether the cluster refuses it:"),
-			run("slipway addons list %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))}
+		steps = a.listAddons("the controllers install it again; this shows whether the cluster refuses it:")
 	case name == addons.Network:
 		steps = a.adviseInWorkload("install the Pod network again:", "apply -f -")
 		steps[2] = run("kubectl get configmap %s%s -o %s | kubectl --kubeconfig %s apply -f -",

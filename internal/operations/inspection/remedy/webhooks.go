@@ -17,8 +17,8 @@ func (a Advisor) forWebhook(cause diagnosis.Problem) []Suggestion {
 		return append(steps, a.runInWorkload("get mutatingwebhookconfigurations,validatingwebhookconfigurations -o yaml")...)
 	}
 	steps = append(steps, a.runInWorkload("get %s %s -o yaml", kind, webhook.Configuration)...)
-	patch := a.runInWorkload("patch %s %s -p %s", kind, webhook.Configuration, webhook.IgnorePatch())
-	return append(steps, advice("or admit Pods without its checks and changes while it is down; set Fail again afterwards:"), patch[len(patch)-1],
+	return append(steps, advice("or admit Pods without its checks and changes while it is down; set Fail again afterwards:"),
+		a.nextInWorkload("patch %s %s -p %s", kind, webhook.Configuration, webhook.IgnorePatch()),
 		advice(refusedPodsWait+"; kubectl rollout restart of their workload ends the wait"))
 }
 
