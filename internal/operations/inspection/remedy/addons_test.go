@@ -65,3 +65,14 @@ func TestOutagesOfAddonsHaveCures(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyMissingImagesOfEncryptionAreDelivered(t *testing.T) {
+	for _, noImage := range []bool{false, true} {
+		cluster := &metav1.ObjectMeta{Name: "demo", Annotations: map[string]string{}}
+		entries := map[string]addons.Entry{addons.Encryption: {State: addons.Lacking, NoImage: noImage}}
+		cluster.Annotations[addons.ReportAnnotation] = addons.Report{Request: addons.RequestOf(cluster), Addons: entries}.Encode()
+		if notes := AddonNotes(cluster); len(notes) != 1 || strings.Contains(notes[0], "slipway addons enable") != noImage {
+			t.Errorf("without an image: %t, notes: %q", noImage, notes)
+		}
+	}
+}
