@@ -1581,8 +1581,7 @@ spec:
       == object.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue("") ||
       [oldObject.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue(""), object.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue("")].all(text,
       text == "" || text.contains('"step":"Done"') || oldObject.?status.?conditions.orValue([]).exists(c,
-      c.?message.orValue("").endsWith("remove the outdated annotation slipway.dev/etcd-restore
-      from the Cluster")))
+      c.type == "slipway.dev/OutdatedRestoreRecord"))
     message: 'slipway: the annotation slipway.dev/etcd-restore records an unfinished
       restore of etcd; use kubectl apply with a manifest that lacks it, or wait for
       the end. To change it on purpose, add --field-manager=slipway-repair'

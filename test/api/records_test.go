@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/test/eventually"
@@ -78,8 +79,8 @@ func testRecord(t *testing.T, s *server, name, kind, key, running, idle string) 
 	expect("an old manifest returns", true)(annotate("gitops", key, running, nil))
 	expect("removal after the end", false)(annotate("kubectl-annotate", key, nil, nil))
 	if key == clusterv1.EtcdRestoreAnnotation {
-		status := fmt.Appendf(nil, `{"status":{"conditions":[{"type":"RestoringEtcd","status":"True","reason":"RestoreBlocked","message":%q,`+
-			`"lastTransitionTime":"2027-01-01T00:00:00Z"}]}}`, restore.RemoveOutdated)
+		status := fmt.Appendf(nil, `{"status":{"conditions":[{"type":%q,"status":"True","reason":"Any","message":"",`+
+			`"lastTransitionTime":"2027-01-01T00:00:00Z"}]}}`, restore.OutdatedRecord.Condition(facts.Subject{}, "").Type)
 		expect("outdated record", false)(annotate(records.RepairManager, key, running, nil))
 		expect("status", false)(api.Patch(t.Context(), name, types.MergePatchType, status, metav1.PatchOptions{}, "status"))
 		expect("removal as advised", false)(annotate("kubectl-annotate", key, nil, nil))

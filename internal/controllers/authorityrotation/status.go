@@ -3,13 +3,12 @@
 package authorityrotation
 
 import (
-	"fmt"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
@@ -29,14 +28,15 @@ func status(s Snapshot, progress authorities.Progress, outcome plan.Outcome) Sta
 	default:
 		return Status{} // the request was withdrawn before the rotation started
 	}
-	return Status{Conditions: conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, condition)}
+	list := []metav1.Condition{condition}
+	if progress.Step > 0 || authorities.WasRemoved(s.Cluster) {
+		list = append(list, authorities.Begun.Condition(facts.Subject{}, ""))
+	}
+	return Status{Conditions: conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, list...)}
 }
 
 func rotatingCondition(s Snapshot, progress authorities.Progress, outcome plan.Outcome) metav1.Condition {
-	reason, message := windows.ReasonOr(outcome.Reason, clusterv1.RotatingAuthoritiesReason), "Not started"
-	if progress.Step > 0 {
-		message = fmt.Sprintf("Step %d of %d (%s)", progress.Step, len(authorities.Steps()), progress.Current().Title)
-	}
+	reason, message := windows.ReasonOr(outcome.Reason, clusterv1.RotatingAuthoritiesReason), progress.Heading()
 	switch {
 	case outcome.Kind == plan.Blocked:
 		reason, message = outcome.Reason, message+": "+outcome.Message

@@ -31,11 +31,9 @@ func continueRestore(s state) plan.Decision {
 	if problem := obstacle(s.Snapshot); problem != "" {
 		return plan.Block(clusterv1.RestoreBlockedReason, problem)
 	}
-	for _, machine := range lostMachines(s) {
-		// No Machine joins during a restore, so the record has come back with an old manifest.
-		if machine.Status.NodeRef.IsDefined() && !slices.Contains(s.running.Lost, machine.Name) {
-			return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf("Machine %s has joined after this restore; %s", machine.Name, restore.RemoveOutdated))
-		}
+	if name := joinedLater(s); name != "" {
+		return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf("Machine %s has joined after this restore; %s", name, restore.RemoveOutdated)).
+			For(clusterv1.MachineKind, name)
 	}
 	if name := s.running.Target; name != "" && (s.target == nil || s.Members[name].State == restore.Gone) {
 		return startAgain(s, fmt.Sprintf("Machine %s, which was to run etcd, is gone", name))
@@ -52,7 +50,7 @@ func continueRestore(s state) plan.Decision {
 	case s.target == nil:
 		return startAgain(s, "the record names no Machine")
 	case !s.Workload.OK() && s.running.Manual:
-		return wait(s, fmt.Sprintf("waiting for your step 4 on %s, and then for its API", restore.WithAddress(s.target)))
+		return wait(s, fmt.Sprintf("waiting for your step 4 on %s, and then for its API", restore.WithAddress(s.target))).AsPlanned()
 	case !s.Workload.OK() && precedence.Running(s.Cluster, s.target).Has(precedence.Correction):
 		return wait(s, fmt.Sprintf("waiting for the update in place of Machine %s, and then for its API", s.target.Name))
 	case !s.Workload.OK() && s.Now.Sub(s.running.Since) > startTimeout:
@@ -73,6 +71,16 @@ func continueRestore(s state) plan.Decision {
 	default:
 		return awaitNodes(s)
 	}
+}
+
+// joinedLater names a Machine that proves that the record has come back with an old manifest, because none joins during a restore.
+func joinedLater(s state) string {
+	for _, machine := range lostMachines(s) {
+		if machine.Status.NodeRef.IsDefined() && !slices.Contains(s.running.Lost, machine.Name) {
+			return machine.Name
+		}
+	}
+	return ""
 }
 
 // withoutRecord waits for a user, because members may be fenced, and Nodes missing.

@@ -4,12 +4,14 @@ package etcdrestore
 
 import (
 	"cmp"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -41,5 +43,9 @@ func status(s state, outcome plan.Outcome) Status {
 	default:
 		return Status{}
 	}
-	return Status{Conditions: conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, condition)}
+	list := []metav1.Condition{condition}
+	if name := outcome.Awaited.Name; name != "" && s.running != nil && name == joinedLater(s) {
+		list = append(list, restore.OutdatedRecord.Condition(facts.Subject{}, ""))
+	}
+	return Status{Conditions: conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, list...)}
 }

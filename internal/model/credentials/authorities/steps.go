@@ -4,7 +4,6 @@ package authorities
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,7 +11,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // Step is one round of replacements.
@@ -52,14 +53,23 @@ type Progress struct {
 // Valid checks the step.
 func (p Progress) Valid() bool { return p.Step >= 0 && p.Step <= len(Steps()) }
 
-const removedMessage = "the annotations of an unfinished rotation were removed"
+// Heading names the step for people.
+func (p Progress) Heading() string {
+	if p.Step == 0 {
+		return "Not started"
+	}
+	return fmt.Sprintf("Step %d of %d (%s)", p.Step, len(Steps()), p.Current().Title)
+}
+
+// Begun is the fact of a Cluster from the first step of a rotation until its end. It outlasts the removal of the annotations.
+const Begun facts.Name = "RotationBegun"
 
 // ProgressOf returns the progress of a Cluster's last rotation; the zero value if there was none.
 func ProgressOf(cluster metav1.Object) (Progress, error) {
 	const key, resource = clusterv1.AuthorityRotationAnnotation, "cluster.cluster.x-k8s.io"
 	text, recorded := cluster.GetAnnotations()[key]
-	if !recorded && wasRemoved(cluster) {
-		return Progress{}, fmt.Errorf("%s; start it again with: %s", removedMessage,
+	if WasRemoved(cluster) {
+		return Progress{}, fmt.Errorf("the annotations of an unfinished rotation were removed; start it again with: %s",
 			records.Repair(resource, cluster, clusterv1.RotateAuthoritiesAnnotation+"=again"))
 	} else if !recorded {
 		return Progress{}, nil
@@ -72,14 +82,16 @@ func ProgressOf(cluster metav1.Object) (Progress, error) {
 	return progress, err
 }
 
-// wasRemoved is for a Cluster without a record. If the request is left, the rotation starts again by itself.
-func wasRemoved(object metav1.Object) bool {
+// WasRemoved reports whether only the status still shows a rotation. If the request is left, the rotation starts again by itself.
+func WasRemoved(object metav1.Object) bool {
 	cluster, typed := object.(*clusterv1.Cluster)
-	if !typed || cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation] != "" {
+	_, recorded := object.GetAnnotations()[clusterv1.AuthorityRotationAnnotation]
+	if recorded || !typed || cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation] != "" {
 		return false
 	}
 	rotating := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition)
-	return rotating != nil && (strings.HasPrefix(rotating.Message, "Step ") || strings.Contains(rotating.Message, removedMessage))
+	_, begun := Begun.First(cluster.Status.Conditions)
+	return begun || rotating != nil && foreign.ShowsBegunRotation(rotating.Message)
 }
 
 // Pending reports whether a rotation is requested or in progress.

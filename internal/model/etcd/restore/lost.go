@@ -4,17 +4,21 @@ package restore
 
 import (
 	"fmt"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
-// RemoveOutdated is the advice for a record that has come back with an old manifest. While the condition has it, the record may be removed.
+// RemoveOutdated is the advice for a record that has come back with an old manifest.
 const RemoveOutdated = "remove the outdated annotation " + clusterv1.EtcdRestoreAnnotation + " from the Cluster"
+
+// OutdatedRecord is the fact of a Cluster with that advice. It permits the removal of the record.
+const OutdatedRecord facts.Name = "OutdatedRestoreRecord"
 
 // WasRemoved reports whether only the status still shows a restore. No controller removes a Record, not even a finished one.
 func WasRemoved(cluster *clusterv1.Cluster) bool {
@@ -22,7 +26,8 @@ func WasRemoved(cluster *clusterv1.Cluster) bool {
 		return false
 	}
 	restoring := conditions.Find(cluster.Status.Conditions, clusterv1.RestoringEtcdCondition)
-	return restoring != nil && restoring.Status == metav1.ConditionTrue && !strings.HasSuffix(restoring.Message, RemoveOutdated)
+	_, outdated := OutdatedRecord.First(cluster.Status.Conditions)
+	return restoring != nil && restoring.Status == metav1.ConditionTrue && !outdated && !foreign.AdvisesRemovalOfRestore(restoring.Message)
 }
 
 // Dismissal returns the command with which a user states that no restore is unfinished.

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
@@ -26,7 +27,7 @@ const ByOthers = `!request.?options.?fieldManager.orValue("").startsWith("slipwa
 // RecordObjects returns the policy that keeps other clients from changing the records of unfinished operations. It is against accidents, so
 // it recognizes Slipway by the field manager: commands run with the rights of their users. Moves guard their Clusters themselves.
 func RecordObjects() []client.Object {
-	outdated := fmt.Sprintf(`oldObject.?status.?conditions.orValue([]).exists(c, c.?message.orValue("").endsWith(%q))`, restore.RemoveOutdated)
+	outdated := fmt.Sprintf(`oldObject.?status.?conditions.orValue([]).exists(c, c.type == %q)`, restore.OutdatedRecord.Condition(facts.Subject{}, "").Type)
 	core := clusterv1.GroupVersion.Group
 	policy := newPolicy("slipway-records", admissionv1.Ignore, &admissionv1.MatchResources{}, nil)
 	policy.Spec.MatchConditions = []admissionv1.MatchCondition{

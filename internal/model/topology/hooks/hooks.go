@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // APIVersion is the version of all hooks.
@@ -141,19 +142,11 @@ func (h Handler) Encode(request any) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-const (
-	// maxText limits the bytes of an extension's text in a message, and cutMark ends a text that was longer.
-	maxText = 512
-	cutMark = " ..."
-)
+// maxText limits the bytes of an extension's text in a message.
+const maxText = 512
 
 // Text makes the text of an extension one short line without control characters.
-func Text(text string) string {
-	if len(text) > maxText {
-		text = strings.ToValidUTF8(text[:maxText], "") + cutMark
-	}
-	return oneLine(text)
-}
+func Text(text string) string { return oneLine(foreign.CutExtensionText(text, maxText)) }
 
 func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
@@ -164,7 +157,7 @@ func RedactedForms(value, message string) []string {
 	quoted := strconv.Quote(value)
 	asJSON, _ := json.Marshal(value) // a string has no error
 	forms := []string{oneLine(value), oneLine(quoted[1 : len(quoted)-1]), oneLine(string(asJSON[1 : len(asJSON)-1]))}
-	kept := message[:max(strings.LastIndex(message, cutMark), 0)]
+	kept := foreign.BeforeCut(message)
 	for _, form := range forms {
 		for start := range len(kept) {
 			if strings.HasPrefix(form, kept[start:]) {

@@ -36,7 +36,7 @@ func Steps(cluster *clusterv1.Cluster, request string) []diagnosis.Step {
 	progress, _ := authorities.ProgressOf(cluster) // the condition reports the error
 	detail := "no controller has started the rotation yet"
 	if condition := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); condition != nil {
-		_, detail, _ = strings.Cut(condition.Message, ": ") // the title names the step already
+		detail = strings.TrimPrefix(strings.TrimPrefix(condition.Message, progress.Heading()), ": ") // the title names the step already
 	}
 	var list []diagnosis.Step
 	for i, one := range authorities.Steps() {
