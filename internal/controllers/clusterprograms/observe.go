@@ -111,7 +111,7 @@ func demandsOf(ctx context.Context, reader engine.Reader, cluster *clusterv1.Clu
 	var patches []string
 	for _, policy := range policies {
 		for _, patch := range policy.Status.Patches {
-			if patch.Cluster == cluster.Name && (patch.Reason == hostsv1.BundleNotAvailableReason || patch.Reason == nodeimages.UnavailableReason) {
+			if patch.Cluster == cluster.Name && nodeimages.IsMissing(patch.Reason) {
 				patches = append(patches, patch.Version)
 			}
 		}

@@ -59,7 +59,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 			actions = append(actions, plan.Operate{System: nodeimages.System, Operation: build, Reason: "machines wait for it"})
 		}
 	}
-	decided := plan.Wait(configv1.BuildingReason, plan.JoinFirst(running, 3, "; "))
+	decided := plan.Wait(configv1.BuildingReason, plan.JoinFirst(running, 3, "; ")).AsPlanned()
 	if len(failed) > 0 {
 		decided = plan.Block(configv1.BuildFailedReason, failed[0])
 	}

@@ -60,6 +60,8 @@ func decide(s state) plan.Decision {
 		return s.stay("waiting for its Node to be Ready") // health checks would count the time of the update against it
 	case step == inplace.CleaningUp:
 		return cleanUp(s)
+	case needsBuild(s):
+		return awaitBuild(s)
 	case s.expired() && s.record.Cancelable():
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged)
 	case s.expired() && s.Machine.Annotations[inplace.RetryAnnotation] == s.record.ID:

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -30,7 +31,8 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 		return invalidConfig(s, err.Error()+"; correct the ConfigMap that "+s.Kinds.FieldPath(templateField)+" names"), false
 	}
 	if s.ImageError != "" && s.balancer.TakenBy == "" {
-		return plan.Block(cmp.Or(s.ImageReason, "ImageNotAvailable"), s.ImageError).RecheckAt(s.Now.Add(imageRecheck)), false
+		blocked := plan.Block(cmp.Or(s.ImageReason, nodeimages.UnavailableReason), s.ImageError).RecheckAt(s.Now.Add(imageRecheck))
+		return nodeimages.UnlessBuilt(blocked, s.Cluster, lifecycle.Created(s.DockerCluster).Time, s.Now), false
 	}
 	endpointFirst := hasDefaultBalancer(s) && s.DockerCluster.Spec.ControlPlaneEndpoint == (infrav1.APIEndpoint{}) &&
 		s.Cluster.Spec.ControlPlaneEndpoint.Host == ""

@@ -8,6 +8,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -37,7 +38,7 @@ func loadBalancerAvailableCondition(s state, outcome plan.Outcome) metav1.Condit
 	switch {
 	case s.LastFailure != nil && s.DockerCluster.DeletionTimestamp == nil:
 		return conditions.False(conditionType, s.LastFailure.Reason, s.LastFailure.Message)
-	case outcome.Kind == plan.Blocked:
+	case outcome.Kind == plan.Blocked, nodeimages.IsMissing(outcome.Reason):
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	case s.ownsBalancer && s.balancer.Running():
 		return conditions.True(conditionType, clusterv1.AvailableReason, "")

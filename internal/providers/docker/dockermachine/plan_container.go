@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -34,7 +35,8 @@ func planContainer(s state) (decided plan.Decision, ready bool) {
 		return plan.Block("ContainerDeleted", fmt.Sprintf("%s; delete Machine %s to replace it", deleted, s.Machine.Name)), false
 	case (missing || s.container.NeverStarted()) && !taken && s.Diagnosis.Value.Cause != "":
 		// There is an event for a new image, but none for a raised kernel limit.
-		return plan.Block(s.Diagnosis.Value.Reason, s.Diagnosis.Value.Cause).RecheckAt(s.Now.Add(bootRecheck)), false
+		blocked := plan.Block(s.Diagnosis.Value.Reason, s.Diagnosis.Value.Cause).RecheckAt(s.Now.Add(bootRecheck))
+		return nodeimages.UnlessBuilt(blocked, s.Cluster, lifecycle.Created(s.DockerMachine).Time, s.Now), false
 	case missing && !taken && s.WaitForControlPlane:
 		return plan.Wait("WaitingForControlPlane",
 			"the container of the first control plane is created first, because the rest of the cluster waits for it").RecheckAt(s.Now.Add(progressRecheck)), false

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
@@ -80,8 +81,9 @@ func planInstallation(s Snapshot) plan.Decision {
 	}
 	bundle, found := s.Bundles[version]
 	if !found {
-		return plan.Block(hostsv1.BundleNotAvailableReason, fmt.Sprintf("the controllers have no binaries of %s for %s hosts; run %s",
+		blocked := plan.Block(hostsv1.BundleNotAvailableReason, fmt.Sprintf("the controllers have no binaries of %s for %s hosts; run %s",
 			version, system.Architecture, buildCommand(s, version))).RecheckAt(s.Now.Add(recheckInterval))
+		return nodeimages.UnlessBuilt(blocked, s.Cluster, nodeimages.NeededSince(s.HostMachine.Status.Conditions, s.Now), s.Now)
 	}
 	if end := lifecycle.Created(s.HostMachine).Add(headStart); s.BeforeFirst && s.Now.Before(end) {
 		return plan.Wait("WaitingForHost", "the first control plane gets its binaries first").RecheckAt(end)
