@@ -11,7 +11,6 @@ import (
 	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -99,6 +98,12 @@ func having(list ...string) string {
 
 const blockedCheck = "machinehealthcheck.slipway.dev/Blocked=True "
 
+// held returns a status with a condition, and with an outcome such as "Blocked.Cluster.a". Its reason is that of the condition, unless it follows.
+func held(outcome, condition string) string {
+	state, reason, _ := strings.Cut(outcome, " ")
+	return having(condition, "any.slipway.dev/"+state+"=True "+cmp.Or(reason, strings.Fields(condition + " Any")[1]))
+}
+
 type whyCase struct {
 	objects         []string
 	verdict, output string
@@ -143,18 +148,6 @@ func TestWhyHasARuleForEachKind(t *testing.T) {
 	}
 }
 
-// waveMessages returns the texts of the state machine for a canary that has left, and for one that must stay healthy.
-func waveMessages() (lost, proving string) {
-	owner := &metav1.ObjectMeta{Namespace: "ns", Name: "x", Annotations: map[string]string{waves.RecordAnnotation: "a@1"}}
-	rollout := waves.Rollout[int]{
-		Kind: clustertree.ClusterKind, Owner: owner, Changes: []string{"1"}, Limits: waves.Limits{Limited: true, Size: 1, MinHealthy: time.Hour}, Now: time.Now(),
-		Members: []waves.Member[int]{{Name: "b", Stage: waves.Waiting, Change: "1"}},
-	}
-	lost = rollout.Step().Lost
-	rollout.Members = append(rollout.Members, waves.Member[int]{Name: "a", Change: "1"})
-	return lost, rollout.Step().Proving
-}
-
 func clusterWith(name string, list ...string) string {
 	return "Cluster, metadata: {name: " + name + ", labels: {name: " + name + "}}" + having(append(list, "Available=True")...)
 }
@@ -162,12 +155,13 @@ func clusterWith(name string, list ...string) string {
 const pausedX = ", metadata: {name: x, annotations: {cluster.x-k8s.io/paused: ''}}"
 
 func TestWhyOfRolloutsOverClusters(t *testing.T) {
-	lost, proving := waveMessages()
 	class := func(condition string) string { return "ClusterClass" + having(condition) }
-	policy := func(reason, message string) string {
-		return "MaintenancePolicy" + having("Valid=True", "Open=False Closed", "Patched=False "+reason+" v1.37.9 for Cluster a: "+message)
+	heldClass := func(outcome, condition string) string { return "ClusterClass" + held(outcome, condition) }
+	const awaitsA, blockedByA = "Planned.Cluster.a", "Blocked.Cluster.a"
+	policy := func(outcome, reason, message string) string {
+		return "MaintenancePolicy" + held(outcome, "Patched=False "+reason+" "+message)
 	}
-	const incomplete = "RollingOut=True RollingOut 1 of 2 Clusters have the current revision; Cluster ns/a is not complete"
+	const incomplete = "RollingOut=True RollingOut 1 of 2 Clusters have the current revision"
 	failed := clusterWith("a", "TopologyReconciled=False ReconcileFailed a patch fails")
 	release := func(reason string) string {
 		return "HelmReleaseProxy, metadata: {name: x-a, labels: {helmreleaseproxy.addons.cluster.x-k8s.io/helmchartproxy-name: x}}" + having("Ready=False "+reason)
@@ -175,43 +169,45 @@ func TestWhyOfRolloutsOverClusters(t *testing.T) {
 	checkWhy(t, []whyCase{
 		{only(class("Valid=True")), isReady, ""},
 		{only(class("Valid=False HasMistakes a patch is wrong")), needsAction, "kubectl edit clusterclass x -n ns"},
-		{only(class("VariablesReady=False VariableDiscoveryFailed no schema")), needsAction, "no schema"},
+		{only(heldClass("Blocked", "VariablesReady=False VariableDiscoveryFailed no schema")), needsAction, "no schema"},
 		{only(class("VariablesReady=Unknown WaitingForExtension")), goesOn, "kubectl get extensionconfigs"},
-		{only(class("RefVersionsUpToDate=False InternalError T ns/t does not exist")), needsAction, "apply the missing templates"},
+		{only(heldClass("Blocked", "RefVersionsUpToDate=False InternalError T ns/t does not exist")), needsAction, "apply the missing templates"},
 		{only(class("RefVersionsUpToDate=False RefVersionsNotUpToDate other versions")), isReady, "It works, but other versions"},
-		{only(class("RollingOut=Unknown InternalError no size")), needsAction, "no size"},
-		{only(class(incomplete), clusterWith("a")), goesOn, "slipway why cluster/a -n ns"},
-		{only(class(incomplete), failed), needsAction, "Cluster a needs action: Cluster/a: a patch fails"},
-		{only(class("RollingOut=True RollingOut 0 of 1; " + lost)), needsAction, "if the change is sound"},
-		{only(class("RollingOut=True RollingOut 1 of 2; " + proving)), goesOn, "No action is needed"},
-		{only(class("Valid=True") + ", metadata: {name: x, deletionTimestamp: '2026-01-01T00:00:00Z'}"), needsAction, "slipway describe class x -n ns"},
+		{only(heldClass("Blocked", "RollingOut=Unknown InternalError no size")), needsAction, "no size"},
+		{only(heldClass("Planned.Cluster.ns_a", incomplete), clusterWith("a")), goesOn, "slipway why cluster/a -n ns"},
+		{only(heldClass("Planned.Cluster.ns_a", incomplete), failed), needsAction, "Cluster a needs action: Cluster/a: a patch fails"},
+		{only(heldClass("Blocked "+waves.StoppedReason, incomplete)), needsAction, "if the change is sound"},
+		{only(heldClass("Planned "+waves.ProvingReason, incomplete)), goesOn, "No action is needed"},
+		{only(heldClass("Blocked Deleting", "Valid=True") + ", metadata: {name: x, deletionTimestamp: '2026-01-01T00:00:00Z'}"),
+			needsAction, "slipway describe class x -n ns"},
 		{only(class("Paused=True Paused") + pausedX), needsAction, "kubectl annotate clusterclass.cluster.x-k8s.io x -n ns cluster.x-k8s.io/paused-"},
 
 		{only("MaintenancePolicy, status: {clusters: 0, conditions: [{type: Open, status: 'False'}]}"), isReady, "It selects no Cluster"},
-		{only("MaintenancePolicy" + having("Valid=False InvalidSpec no zone")), needsAction, "kubectl edit maintenancepolicy x -n ns"},
-		{only(policy("Upgrading", "it gets it"), clusterWith("a")), goesOn, "slipway why cluster/a -n ns"},
-		{only(policy("ClusterNotHealthy", "it is not Available"), failed), needsAction, "a patch fails"},
-		{only(policy(maintenancev1.WaitingForWindowReason, "Monday"), failed), goesOn, "No action is needed"},
-		{only(policy(maintenancev1.NoWindowReason, "never")), needsAction, "kubectl get maintenancepolicies -n ns"},
-		{only(policy("ManagedByGitOps", "upgrade in Git")), needsAction, "upgrade in Git"},
-		{only(policy("VersionReverted", "set back")), needsAction, "take the version out"},
-		{only(policy("Paused", "it is paused")), needsAction, "slipway why cluster/a -n ns"},
-		{only(policy("Paused", "it is being moved")), goesOn, ""},
+		{only("MaintenancePolicy" + held("Blocked", "Valid=False InvalidSpec no zone")), needsAction, "kubectl edit maintenancepolicy x -n ns"},
+		{only(policy(awaitsA, "Upgrading", "it gets it"), clusterWith("a")), goesOn, "slipway why cluster/a -n ns"},
+		{only(policy(awaitsA, "ClusterNotHealthy", "it is not Available"), failed), needsAction, "a patch fails"},
+		{only(policy(awaitsA, maintenancev1.WaitingForWindowReason, "Monday"), failed), goesOn, "No action is needed"},
+		{only(policy(blockedByA, maintenancev1.NoWindowReason, "never")), needsAction, "kubectl get maintenancepolicies -n ns"},
+		{only(policy(blockedByA, "ManagedByGitOps", "upgrade in Git")), needsAction, "upgrade in Git"},
+		{only(policy(blockedByA, "VersionReverted", "set back")), needsAction, "take the version out"},
+		{only(policy(blockedByA, "Paused", "it is paused")), needsAction, "slipway why cluster/a -n ns"},
+		{only(policy(awaitsA+" ClusterMoving", "Paused", "it is being moved")), goesOn, ""},
 		{only("MaintenancePolicy" + pausedX + having("Patched=False Paused")), needsAction, "cluster.x-k8s.io/paused-"},
-		{only(policy(waves.StoppedReason, lost)), needsAction, "if the change is sound"},
-		{only(policy(waves.ProvingReason, proving)), goesOn, "No action is needed"},
+		{only(policy(blockedByA, waves.StoppedReason, "a canary has left")), needsAction, "if the change is sound"},
+		{only(policy("Planned", waves.ProvingReason, "until noon")), goesOn, "No action is needed"},
 
 		{only("HelmChartProxy" + having("Ready=True")), isReady, "It selects no Cluster"},
 		{only("HelmChartProxy"+having("Ready=False NotReady"), release("HelmInstallOrUpgradeFailed")), needsAction, "slipway why helmreleaseproxy/x-a -n ns"},
 		{only("HelmChartProxy"+having("Ready=False NotReady"), release("HelmReleasePending")), goesOn, "HelmReleaseProxy/x-a"},
-		{only("HelmChartProxy"+having("Ready=False ValueParsingFailed"), release("HelmReleasePending")), needsAction, "kubectl edit helmchartproxy x"},
-		{only("HelmChartProxy" + having("Ready=False WaveStopped "+lost)), needsAction, "if the change is sound"},
-		{only("HelmChartProxy" + having("Ready=False WaveStaysHealthy "+proving)), goesOn, "No action is needed"},
+		{only("HelmChartProxy"+held("Blocked", "Ready=False ValueParsingFailed"), release("HelmReleasePending")), needsAction, "kubectl edit helmchartproxy x"},
+		{only("HelmChartProxy" + held("Blocked", "Ready=False WaveStopped")), needsAction, "if the change is sound"},
+		{only("HelmChartProxy" + held("Planned", "Ready=False WaveStaysHealthy")), goesOn, "No action is needed"},
 	})
 }
 
 func TestWhyOfPoliciesAndTasks(t *testing.T) {
 	const volumes, etcd = "VolumePolicy, spec: {backups: {}}", "EtcdSnapshotPolicy, spec: {clusterSelector: {}}"
+	const blockedTask = "volumetask.slipway.dev/Blocked=True VolumeTaskBlocked"
 	task := func(action string, list ...string) string {
 		return "VolumeTask, spec: {clusterName: a, claim: shop/data, action: " + action + "}" + having(list...)
 	}
@@ -239,8 +235,8 @@ func TestWhyOfPoliciesAndTasks(t *testing.T) {
 		{only(task("Move", "Succeeded=True", "PodsStopped=False")), isReady, ""},
 		{only(task("Move", "Succeeded=Unknown Stopping", "PodsStopped=True PodsHeld")), goesOn, "No action is needed"},
 		{only(task("Move", "Succeeded=Unknown Copying"), clusterWith("a")+", spec: {paused: true}"), needsAction, "slipway rollout resume cluster/a"},
-		{only(task("Move", "Succeeded=Unknown VolumeTaskBlocked no target")), needsAction, "slipway volume cancel shop/data --cluster a -n ns"},
-		{only(task("Restore", "Succeeded=Unknown ClaimHasData")), needsAction, "--overwrite"},
+		{only(task("Move", "Succeeded=Unknown VolumeTaskBlocked no target", blockedTask)), needsAction, "slipway volume cancel shop/data --cluster a -n ns"},
+		{only(task("Restore", "Succeeded=Unknown ClaimHasData", blockedTask)), needsAction, "--overwrite"},
 		{only(task("Backup", "Succeeded=False Failed no bucket")), needsAction, "slipway volume backup shop/data --cluster a -n ns"},
 		{only(task("Drill", "Succeeded=False Failed")), needsAction, "slipway volume drill shop/data"},
 		{only(task("Prune", "Succeeded=False Failed")), needsAction, "slipway volume prune shop/data"},
@@ -251,24 +247,25 @@ func TestWhyOfPoliciesAndTasks(t *testing.T) {
 }
 
 func TestWhyOfOtherKinds(t *testing.T) {
-	set := func(condition string) string {
-		return "ClusterResourceSet, spec: {clusterSelector: {matchLabels: {name: a}}, resources: [{kind: ConfigMap, name: m}]}" + having(condition)
+	set := func(list ...string) string {
+		return "ClusterResourceSet, spec: {clusterSelector: {matchLabels: {name: a}}, resources: [{kind: ConfigMap, name: m}]}" + having(list...)
 	}
-	const waiting = "ResourcesApplied=False NotApplied not applied yet to Cluster a (ConfigMap/m: refused)"
+	const waiting = "ResourcesApplied=False NotApplied refused"
+	const blocked, planned = "any.slipway.dev/Blocked", "any.slipway.dev/Planned.Cluster.a=True NotApplied"
 	const refused = `ClusterResourceSetBinding, spec: {clusterName: a},
   metadata: {name: a, annotations: {` + addonsv1.NotAppliedAnnotation + `: '{"x/ConfigMap/m": {"cause": "refused", "needsAction": true}}'}}`
 	const claim = "IPAddressClaim, spec: {poolRef: {apiGroup: ipam.example.com, kind: Pool, name: p}}"
 	checkWhy(t, []whyCase{
 		{only(set("ResourcesApplied=True")), isReady, ""},
-		{only(set("ResourcesApplied=False NotApplied ConfigMap ns/m does not exist; create it")), needsAction, "kubectl edit clusterresourceset x"},
-		{only(set(waiting), clusterWith("a")), goesOn, "slipway why cluster/a -n ns"},
-		{only(set(waiting), refused), needsAction, "kubectl edit configmap m -n ns"},
+		{only(set("ResourcesApplied=False NotApplied m is missing", blocked+"=True NotApplied")), needsAction, "kubectl edit clusterresourceset x"},
+		{only(set(waiting, planned), clusterWith("a")), goesOn, "slipway why cluster/a -n ns"},
+		{only(set(waiting, blocked+".ConfigMap.m=True NotApplied")), needsAction, "kubectl edit configmap m -n ns"},
 		{only(refused, set(waiting), clusterWith("a")), needsAction, "kubectl edit configmap m -n ns"},
 		{only("ClusterResourceSetBinding, spec: {clusterName: a}", set("ResourcesApplied=True"), clusterWith("a")), isReady, ""},
 
 		{only("ExtensionConfig" + having("Discovered=True")), isReady, ""},
 		{only("ExtensionConfig" + having("Discovered=Unknown WaitingForExtension")), goesOn, "kubectl describe extensionconfig x\n"},
-		{only("ExtensionConfig" + having("Discovered=False NotDiscovered refused")), needsAction, "kubectl edit extensionconfig x\n"},
+		{only("ExtensionConfig" + held("Blocked", "Discovered=False NotDiscovered refused")), needsAction, "kubectl edit extensionconfig x\n"},
 		{only("ExtensionConfig, metadata: {name: x, generation: 2}, status: {conditions: [{type: Discovered, status: 'True', observedGeneration: 1}]}"),
 			goesOn, "has not observed"},
 

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
-	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -16,6 +15,10 @@ import (
 
 func settingsWith(spec, applied string) string {
 	return "ClusterSettings, spec: {" + spec + "}" + having("SettingsApplied="+applied)
+}
+
+func heldSettings(spec, outcome, applied string) string {
+	return "ClusterSettings, spec: {" + spec + "}" + held(outcome, "SettingsApplied="+applied)
 }
 
 // runningCluster has a record of settings, and further annotations.
@@ -26,23 +29,22 @@ func runningCluster(record, annotations string, list ...string) string {
 }
 
 func TestWhyOfSettings(t *testing.T) {
-	lost, proving := waveMessages()
-	const held = "False WaitingForWave waiting for Cluster a, because it is not Available; to continue without it: " + waves.ContinueAnnotation
+	const awaitsA = "Planned.Cluster.a"
 	withoutQuorum := clusterWith("a", "EtcdQuorumLost=True QuorumLost no member answers")
 	checkWhy(t, []whyCase{
 		{only(settingsWith("", "True Applied")), isReady, ""},
 		{only(settingsWith("", "True Overridden Cluster a: addons is overridden")), isReady, "addons is overridden."},
-		{only(settingsWith("", "False SettingsRefused two values")), needsAction, "kubectl edit clustersettings x -n ns"},
+		{only(heldSettings("", "Blocked", "False SettingsRefused two values")), needsAction, "kubectl edit clustersettings x -n ns"},
 		{only(settingsWith("clusterName: a", "False SettingsRefused two values"), withoutQuorum), needsAction, "Root cause: ClusterSettings/x: two values"},
-		{only(settingsWith("", held), clusterWith("a")), goesOn, "$ slipway why cluster/a -n ns"},
-		{only(settingsWith("", held), withoutQuorum), needsAction, "no member answers"},
-		{only(settingsWith("", "False WaveStopped "+lost)), needsAction, "if the change is sound"},
-		{only(settingsWith("", "False WaveStaysHealthy "+proving)), goesOn, "No action is needed"},
-		{only(settingsWith("", "False RemovalStartsSoon")), goesOn, "No action is needed"},
-		{only(settingsWith("", "False WithoutEffect it came after the first Machine")), needsAction, "after the first Machine"},
+		{only(heldSettings("", awaitsA, "False WaitingForWave"), clusterWith("a")), goesOn, "$ slipway why cluster/a -n ns"},
+		{only(heldSettings("", awaitsA, "False WaitingForWave"), withoutQuorum), needsAction, "no member answers"},
+		{only(heldSettings("", "Blocked", "False WaveStopped")), needsAction, "if the change is sound"},
+		{only(heldSettings("", "Planned", "False WaveStaysHealthy")), goesOn, "No action is needed"},
+		{only(heldSettings("", "Planned", "False RemovalStartsSoon")), goesOn, "No action is needed"},
+		{only(heldSettings("", "Blocked", "False WithoutEffect it came after the first Machine")), needsAction, "after the first Machine"},
 		{only(settingsWith("", "False NoClusters")), needsAction, "kubectl get clusters --show-labels -n ns"},
 		{only(settingsWith("", "False Paused") + pausedX), needsAction, "kubectl annotate clustersettings.config.slipway.dev x -n ns cluster.x-k8s.io/paused-"},
-		{only(settingsWith("", "False WaitingForClusters waiting for paused or new Clusters: a, b"), clusterWith("a", "Paused=True Paused")), needsAction,
+		{only(heldSettings("", awaitsA, "False WaitingForClusters"), clusterWith("a", "Paused=True Paused")), needsAction,
 			"$ slipway why cluster/a -n ns"},
 		{only(`ClusterSettings, metadata: {name: x, generation: 2},
   status: {observedGeneration: 1, conditions: [{type: SettingsApplied, status: "False", reason: SettingsRefused, observedGeneration: 1}]}`),
@@ -79,7 +81,6 @@ func TestWhyAndDescribeNameValuesThatDifferFromTheFiles(t *testing.T) {
 
 func TestRolloutThatWaitsForSettings(t *testing.T) {
 	const waiting = "RollingOut=True WaitingForSettings the rollout starts when the Cluster has got the update strategy Replace"
-	_, proving := waveMessages()
 	workers := []string{
 		"MachineDeployment, metadata: {name: w, uid: w, annotations: {slipway.dev/applied-settings: \"updateStrategy=InPlaceOnly ClusterSettings/x\\n\"}}," +
 			" spec: {clusterName: a, replicas: 1}" + having("Available=True", waiting),
@@ -87,11 +88,11 @@ func TestRolloutThatWaitsForSettings(t *testing.T) {
 			having("MachinesUpToDate=False NotUpToDate"),
 	}
 	for applied, verdict := range map[string]string{
-		"False SettingsRefused two values": needsAction, "False WaveStopped b has left": needsAction, "False WaveStaysHealthy " + proving: goesOn,
+		"False SettingsRefused two values": needsAction, "False WaveStopped b has left": needsAction, "False WaveStaysHealthy until noon": goesOn,
 		"False WaitingForWave waiting for Cluster b, because it changes": goesOn,
 	} {
 		objects := append(only(runningCluster("updateStrategy=InPlaceOnly", "", waiting), "KubeadmControlPlane"+having("Available=True"),
-			settingsWith("updateStrategy: Replace", applied)), workers...)
+			heldSettings("updateStrategy: Replace", map[string]string{needsAction: "Blocked", goesOn: "Planned"}[verdict], applied)), workers...)
 		cause := strings.SplitN(applied, " ", 3)[2]
 		checkWhy(t, []whyCase{{objects, verdict, "Root cause: ClusterSettings/x: " + cause}})
 		tree, err := clustertree.New(namespaceOf(t, objects...), "a")

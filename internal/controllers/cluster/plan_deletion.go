@@ -42,7 +42,9 @@ func callBeforeDelete(s state) plan.Decision {
 		step.Message += "; to skip the hook, give the Cluster the annotation " + runtimev1.OkToDeleteAnnotation
 	}
 	if !step.Done {
-		return step.Wait(clusterv1.WaitingForBeforeDeleteHookReason)
+		decided := step.Wait(clusterv1.WaitingForBeforeDeleteHookReason)
+		decided.Outcome.Planned = !step.Failed
+		return decided
 	}
 	intent := plan.IntentFor(kind, s.Cluster)
 	intent.SetAnnotations(map[string]string{runtimev1.OkToDeleteAnnotation: ""})

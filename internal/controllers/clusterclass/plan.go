@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
@@ -85,16 +86,35 @@ func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
 	if decided, done := planRevisions(s, progress); !done {
 		return decided
 	}
-	if progress.Lost != "" {
-		return plan.Block(waves.StoppedReason, progress.Lost)
+	return progress.explain(s)
+}
+
+// explain returns the decision when there is nothing to write.
+func (p progress) explain(s Snapshot) plan.Decision {
+	awaited := func(cluster Cluster) facts.Subject {
+		return facts.Subject{Kind: clusterv1.ClusterKind, Namespace: cluster.Namespace, Name: cluster.Name}
 	}
-	if progress.Left > 0 && progress.Proving != "" {
-		return plan.Wait(waves.ProvingReason, changeMessage(s, progress))
-	}
-	if progress.Left > 0 {
-		return plan.Wait(clusterv1.RollingOutReason, changeMessage(s, progress))
+	switch paused := p.pausedCluster(); {
+	case p.Lost != "":
+		return plan.Block(waves.StoppedReason, p.Lost)
+	case p.Left > 0 && p.Proving != "":
+		return plan.Wait(waves.ProvingReason, changeMessage(s, p)).AsPlanned()
+	case p.Left > 0 && paused != nil:
+		return plan.Block(clusterv1.RollingOutReason, changeMessage(s, p)).ForSubject(awaited(*paused))
+	case len(p.Holding) > 0:
+		return plan.Wait(clusterv1.RollingOutReason, changeMessage(s, p)).ForSubject(awaited(p.Holding[0])).AsPlanned()
+	case p.Left > 0:
+		return plan.Wait(clusterv1.RollingOutReason, changeMessage(s, p))
 	}
 	return plan.Converge("Valid")
+}
+
+// pausedCluster returns a Cluster that holds the next wave until a person resumes it; nil if there is none.
+func (p progress) pausedCluster() *Cluster {
+	if at := slices.IndexFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused && !cluster.Moving }); at >= 0 && p.Continue != "" {
+		return &p.Holding[at]
+	}
+	return nil
 }
 
 // changeMessage describes how far a change of the class is, and why the next Clusters wait.
@@ -117,7 +137,7 @@ func changeMessage(s Snapshot, p progress) string {
 	if held := cmp.Or(p.Lost, p.Proving); held != "" {
 		return text + "; " + held
 	}
-	if p.Continue != "" && slices.ContainsFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused && !cluster.Moving }) {
+	if p.pausedCluster() != nil {
 		return text + "; resume the paused Cluster, correct the change, or continue without it: " + p.Continue
 	}
 	return text

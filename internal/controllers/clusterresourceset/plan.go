@@ -111,7 +111,7 @@ func waitForConnection(s bindingState) plan.Decision {
 
 // progress lists the problems of pending resources.
 func progress(s bindingState) plan.Decision {
-	blocked := contentProblems(s)
+	blocked, sets := contentProblems(s)
 	var waiting []string
 	var recheck time.Time
 	if len(blocked) > 0 {
@@ -120,7 +120,7 @@ func progress(s bindingState) plan.Decision {
 	for _, r := range s.pending {
 		message := fmt.Sprintf("ClusterResourceSet %s, %s: %s", r.set.Name, resourceID(r.ref), r.reason.Cause)
 		if r.reason.NeedsAction {
-			blocked = append(blocked, message)
+			blocked, sets = append(blocked, message), append(sets, r.set.Name)
 		} else {
 			waiting = append(waiting, message)
 		}
@@ -129,7 +129,7 @@ func progress(s bindingState) plan.Decision {
 	message := strings.Join(append(blocked, waiting...), "; ")
 	switch {
 	case len(blocked) > 0:
-		return plan.Block(addonsv1.NotAppliedReason, message).RecheckAt(recheck)
+		return plan.Block(addonsv1.NotAppliedReason, message).For(setKind.Kind, sets[0]).RecheckAt(recheck)
 	case len(waiting) > 0:
 		return plan.Wait(addonsv1.NotAppliedReason, message).RecheckAt(recheck)
 	}
@@ -140,16 +140,16 @@ func progress(s bindingState) plan.Decision {
 	return converged
 }
 
-func contentProblems(s bindingState) []string {
-	var problems []string
+// contentProblems also returns the name of the set of each problem.
+func contentProblems(s bindingState) (problems, sets []string) {
 	for _, set := range s.Sets {
 		for _, ref := range set.Spec.Resources {
 			if content := s.Contents[resourceID(ref)]; content.Problem != "" {
-				problems = append(problems, fmt.Sprintf("ClusterResourceSet %s: %s", set.Name, content.Problem))
+				problems, sets = append(problems, fmt.Sprintf("ClusterResourceSet %s: %s", set.Name, content.Problem)), append(sets, set.Name)
 			}
 		}
 	}
-	return problems
+	return problems, sets
 }
 
 // recordContentProblems puts the cause into the binding, because the set's condition names only its first problem, for any Cluster.

@@ -44,13 +44,14 @@ func decideSet(s SetSnapshot) plan.Decision {
 	if !slices.Contains(s.Set.Finalizers, addonsv1.ClusterResourceSetFinalizer) {
 		return plan.Act("Claiming", "", plan.AddFinalizer(setKind, s.Set, addonsv1.ClusterResourceSetFinalizer))
 	}
-	if _, problem := contentProblem(s); problem != "" {
-		return plan.Block(addonsv1.NotAppliedReason, problem).RecheckAt(s.Now.Add(contentRecheck))
+	if ref, content := contentProblem(s); content.Problem != "" {
+		decided := plan.Block(addonsv1.NotAppliedReason, content.Problem).RecheckAt(s.Now.Add(contentRecheck))
+		if content.Reason == addonsv1.NotAppliedReason { // there is no object to correct
+			return decided
+		}
+		return decided.For(ref.Kind, ref.Name)
 	}
-	decided := plan.Converge(addonsv1.AppliedReason)
-	if waiting := pendingClusters(s); waiting != "" {
-		decided = plan.Wait(addonsv1.NotAppliedReason, waiting)
-	}
+	decided := awaitClusters(s)
 	if len(s.Clusters) > 0 && reconcilesSecret(s.Set) {
 		decided = decided.RecheckAt(s.Now.Add(secretRecheck))
 	}
@@ -97,42 +98,42 @@ func bindingOf(s SetSnapshot, cluster *clusterv1.Cluster) *addonsv1.ClusterResou
 
 // contentProblem returns the first problem that prevents applying a resource to any Cluster. Without selected
 // Clusters, there is nothing to apply and no problem.
-func contentProblem(s SetSnapshot) (reason, problem string) {
-	if len(s.Clusters) == 0 {
-		return "", ""
-	}
+func contentProblem(s SetSnapshot) (addonsv1.ResourceRef, Content) {
 	for _, ref := range s.Set.Spec.Resources {
-		if content := s.Contents[resourceID(ref)]; content.Problem != "" {
-			return content.Reason, content.Problem
+		if content := s.Contents[resourceID(ref)]; content.Problem != "" && len(s.Clusters) > 0 {
+			return ref, content
 		}
 	}
-	return "", ""
+	return addonsv1.ResourceRef{}, Content{}
 }
 
-// pendingClusters describes the selected Clusters that lack resources, and why; empty if there are none.
-// Clusters that are being deleted get no resources.
-func pendingClusters(s SetSnapshot) string {
-	var waiting []string
+// awaitClusters describes the selected Clusters that lack resources, and why. Clusters that are being deleted get no resources.
+func awaitClusters(s SetSnapshot) plan.Decision {
+	var waiting, names []string
+	var refused []addonsv1.ResourceRef
 	for _, cluster := range s.Clusters {
-		if cluster.DeletionTimestamp != nil {
-			continue
-		}
-		if causes := pendingResourceCauses(s, cluster); len(causes) > 0 {
+		if causes, mistakes := pendingResourceCauses(s, cluster); len(causes) > 0 && cluster.DeletionTimestamp == nil {
 			waiting = append(waiting, fmt.Sprintf("Cluster %s (%s)", cluster.Name, plan.JoinFirst(causes, maxCausesNamed, "; ")))
+			names, refused = append(names, cluster.Name), append(refused, mistakes...)
 		}
 	}
 	if len(waiting) == 0 {
-		return ""
+		return plan.Converge(addonsv1.AppliedReason)
 	}
 	slices.Sort(waiting)
-	return "not applied yet to " + plan.JoinFirst(waiting, maxCausesNamed, "; ")
+	message := "not applied yet to " + plan.JoinFirst(waiting, maxCausesNamed, "; ")
+	for _, ref := range s.Set.Spec.Resources {
+		if slices.Contains(refused, ref) {
+			return plan.Block(addonsv1.NotAppliedReason, message).For(ref.Kind, ref.Name)
+		}
+	}
+	return plan.Wait(addonsv1.NotAppliedReason, message).For(clusterv1.ClusterKind, slices.Min(names)).AsPlanned()
 }
 
-// pendingResourceCauses returns a cause for each resource that is not applied to a Cluster.
-func pendingResourceCauses(s SetSnapshot, cluster *clusterv1.Cluster) []string {
+// pendingResourceCauses returns a cause for each resource that is not applied to a Cluster, and the resources that need a correction.
+func pendingResourceCauses(s SetSnapshot, cluster *clusterv1.Cluster) (causes []string, mistakes []addonsv1.ResourceRef) {
 	binding := bindingOf(s, cluster)
 	reasons := readNotApplied(binding)
-	var causes []string
 	for _, ref := range s.Set.Spec.Resources {
 		recorded := resourceBinding(binding, s.Set.Name, ref)
 		if isApplied(recorded) && (!reconciles(s.Set) || recorded.Hash == s.Contents[resourceID(ref)].Hash) {
@@ -142,14 +143,17 @@ func pendingResourceCauses(s SetSnapshot, cluster *clusterv1.Cluster) []string {
 		reason := reasons[recordKey(s.Set.Name, ref)]
 		switch {
 		case paused:
-			return []string{why}
+			return []string{why}, nil
 		case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
-			return []string{"its control plane is not initialized yet"}
+			return []string{"its control plane is not initialized yet"}, nil
 		case reason.Cause != "":
 			causes = append(causes, resourceID(ref)+": "+reason.Cause)
+			if reason.NeedsAction {
+				mistakes = append(mistakes, ref)
+			}
 		default:
 			causes = append(causes, resourceID(ref)+" is next")
 		}
 	}
-	return causes
+	return causes, mistakes
 }

@@ -8,6 +8,7 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 func status(s SetSnapshot) addonsv1.ClusterResourceSetStatus {
@@ -22,11 +23,11 @@ func status(s SetSnapshot) addonsv1.ClusterResourceSetStatus {
 
 func resourcesAppliedCondition(s SetSnapshot) metav1.Condition {
 	const conditionType = addonsv1.ResourcesAppliedCondition
-	if reason, problem := contentProblem(s); problem != "" {
-		return conditions.False(conditionType, reason, problem)
+	if _, content := contentProblem(s); content.Problem != "" {
+		return conditions.False(conditionType, content.Reason, content.Problem)
 	}
-	if waiting := pendingClusters(s); waiting != "" {
-		return conditions.False(conditionType, addonsv1.NotAppliedReason, waiting)
+	if outcome := awaitClusters(s).Outcome; outcome.Kind != plan.Converged {
+		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	}
 	return conditions.True(conditionType, addonsv1.AppliedReason, "")
 }

@@ -41,8 +41,8 @@ type progress struct {
 	refused, paused []string
 	// removalStarts is zero unless a removal waits for the rest of its commit.
 	removalStarts time.Time
-	// removing has no type without a removal.
-	removing metav1.Condition
+	// removing is empty without a removal. Otherwise it begins with RemovingCondition.
+	removing []metav1.Condition
 }
 
 func newProgress(s Snapshot) (p progress) {
@@ -52,7 +52,7 @@ func newProgress(s Snapshot) (p progress) {
 	}
 	limits.Most = maxWave
 	st := newState(s)
-	p.removing = removingCondition(s, st.members)
+	p.removing = removingConditions(s, st.members)
 	rollout := waves.Rollout[member]{Kind: settings.Kind, Owner: s.Settings, Changes: st.changes(), Limits: limits, Now: s.Now}
 	isFirstPlan := conditions.Find(s.Settings.Status.Conditions, configv1.SettingsAppliedCondition) == nil
 	for _, m := range st.members {
@@ -70,7 +70,7 @@ func newProgress(s Snapshot) (p progress) {
 		if isFirstPlan && limits.MinHealthy > 0 && next.Stage == waves.Done && st.inherits(s, m) {
 			next.Stage = waves.Changing // it enters the record, and so must stay healthy
 		}
-		if starts := removalStarts(s, m, p.removing.LastTransitionTime.Time); !starts.IsZero() {
+		if starts := removalStarts(s, m, p.removing); !starts.IsZero() {
 			next.Delayed = true
 			next.Begun = false
 			p.removalStarts = plan.Earliest(p.removalStarts, starts)
@@ -112,12 +112,13 @@ func (p *progress) stageOf(s Snapshot, m member, as waves.Member[member]) waves.
 }
 
 // removalStarts is zero if a member's write may be made now.
-func removalStarts(s Snapshot, m member, seen time.Time) time.Time {
+func removalStarts(s Snapshot, m member, removing []metav1.Condition) time.Time {
 	if len(m.removes) == 0 {
 		return time.Time{}
 	}
 	starts := slices.MaxFunc([]time.Time{
-		seen.Add(settings.RemovalTime), settings.EditedUntil(s.Settings, s.Now, settings.RemovalTime), settings.EditedUntil(m, s.Now, settings.RemovalTime),
+		removing[0].LastTransitionTime.Add(settings.RemovalTime),
+		settings.EditedUntil(s.Settings, s.Now, settings.RemovalTime), settings.EditedUntil(m, s.Now, settings.RemovalTime),
 	}, time.Time.Compare)
 	if !starts.After(s.Now) {
 		return time.Time{}
@@ -163,15 +164,17 @@ func (p progress) explain(s Snapshot) plan.Decision {
 		message := fmt.Sprintf("waiting for Cluster %s, because %s; see: slipway why cluster/%[1]s -n %[3]s",
 			holding[0].Name, holding[0].Trouble, s.Settings.Namespace)
 		if p.Left > 0 {
-			return plan.Wait(configv1.WaitingForWaveReason, message+"; to continue without it: "+p.Continue)
+			return plan.Wait(configv1.WaitingForWaveReason, message+"; to continue without it: "+p.Continue).For(clusterv1.ClusterKind, holding[0].Name).AsPlanned()
 		}
-		return plan.Wait("ClusterNotHealthy", message)
+		return plan.Wait(settings.NotHealthyReason, message).For(clusterv1.ClusterKind, holding[0].Name).AsPlanned()
 	case p.Proving != "" && p.Left > 0:
-		return plan.Wait(waves.ProvingReason, p.Proving)
+		return plan.Wait(waves.ProvingReason, p.Proving).AsPlanned()
 	case !p.removalStarts.IsZero():
-		return plan.Wait(configv1.RemovalStartsSoonReason, "removed settings return to their defaults in a few seconds: "+plan.JoinFirst(pending, 3, "; "))
+		return plan.Wait(configv1.RemovalStartsSoonReason,
+			"removed settings return to their defaults in a few seconds: "+plan.JoinFirst(pending, 3, "; ")).AsPlanned()
 	case len(p.paused) > 0:
-		return plan.Wait("WaitingForClusters", "waiting for paused or new Clusters: "+plan.JoinFirst(p.paused, 3, ", "))
+		return plan.Wait("WaitingForClusters", "waiting for paused or new Clusters: "+plan.JoinFirst(p.paused, 3, ", ")).
+			For(clusterv1.ClusterKind, p.paused[0]).AsPlanned()
 	case !slices.ContainsFunc(p.members, func(m member) bool { return settings.Selects(s.Settings, m.Cluster.Cluster) }):
 		return plan.Converge(configv1.NoClustersReason)
 	case len(p.remarks(func(r settings.Remark) bool { return r.Contradicted })) > 0:

@@ -12,6 +12,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 	"github.com/slipway-project/slipway/internal/model/settings"
@@ -34,31 +35,35 @@ func status(s Snapshot, p progress, outcome plan.Outcome) configv1.ClusterSettin
 			selected++
 		}
 	}
-	list := conditions.Update(s.Settings.Status.Conditions, s.Settings.Generation, s.Now, applied)
-	if p.removing.Type != "" {
-		list = append(list, p.removing)
-	}
+	list := append(conditions.Update(s.Settings.Status.Conditions, s.Settings.Generation, s.Now, applied), p.removing...)
 	return configv1.ClusterSettingsStatus{Conditions: list, ObservedGeneration: s.Settings.Generation, Clusters: &selected}
 }
 
 // RemovingCondition of ClusterSettings is present while removed values return to their defaults. Its message lists their fields.
 const RemovingCondition = "RemovingValues"
 
-// removingCondition has the time at which the last field was added, because a deleted object leaves no time behind.
-func removingCondition(s Snapshot, members []member) metav1.Condition {
+// removesValue names one of these fields.
+const removesValue facts.Name = "RemovesValue"
+
+// removingConditions have the time at which the last field was added, because a deleted object leaves no time behind.
+func removingConditions(s Snapshot, members []member) []metav1.Condition {
 	fields := sets.New[string]()
 	for _, m := range members {
 		fields.Insert(m.removes...)
 	}
 	if len(fields) == 0 {
-		return metav1.Condition{}
+		return nil
 	}
 	observed := s.Settings.Status.Conditions
-	if last := conditions.Find(observed, RemovingCondition); last != nil && !sets.New(strings.Split(last.Message, ", ")...).IsSuperset(fields) {
-		observed = nil
+	next := []metav1.Condition{conditions.True(RemovingCondition, removedReason, strings.Join(sets.List(fields), ", "))}
+	for _, field := range sets.List(fields) {
+		fact := removesValue.Condition(facts.Subject{Kind: "Field", Name: field}, "")
+		if conditions.Find(observed, fact.Type) == nil {
+			observed = nil
+		}
+		next = append(next, fact)
 	}
-	next := conditions.True(RemovingCondition, removedReason, strings.Join(sets.List(fields), ", "))
-	return conditions.Update(observed, s.Settings.Generation, s.Now, next)[0]
+	return conditions.Update(observed, s.Settings.Generation, s.Now, next...)
 }
 
 const removedReason = "SettingsRemoved"
@@ -86,7 +91,7 @@ func (p progress) warning() plan.Warning {
 	switch {
 	case len(lost) > 0:
 		return plan.Warning{Reason: removedReason, Message: "Apply the earlier settings to prevent this: " + plan.JoinFirst(lost, 3, " ")}
-	case p.removing.Type != "": // a canary is no member once it has lost its values
+	case len(p.removing) > 0: // a canary is no member once it has lost its values
 		return plan.Warning{}
 	}
 	return p.Warning

@@ -189,7 +189,7 @@ func decideChanges(c *changes, wanted topology.Objects) plan.Decision {
 	case len(c.actions) > 0:
 		return plan.Act("ApplyingClusterClass", "", c.actions...)
 	case !c.upgrade.Complete():
-		return plan.Wait(clusterv1.ClusterUpgradingReason, upgradeMessage(c.upgrade))
+		return plan.Wait(clusterv1.ClusterUpgradingReason, upgradeMessage(c.upgrade)).AsPlanned() // each group reports its own trouble
 	case c.waitsFor != "":
 		return plan.Wait(waitingForDeletionReason, c.waitsFor+" is created again when its deletion is complete")
 	default:

@@ -30,6 +30,7 @@ func withHook(others plan.Decision, step *hooks.Step) plan.Decision {
 		return plan.Act(recordingReason, "", step.Actions...)
 	}
 	decided := step.Wait(runtimev1.LifecycleHookBlockingReason)
+	decided.Outcome.Planned = !step.Failed
 	if step.Failed {
 		decided.Outcome.Reason = runtimev1.ExtensionFailedReason
 	}

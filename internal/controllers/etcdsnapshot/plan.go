@@ -52,7 +52,7 @@ func decide(s Snapshot, record snapshots.Record, recorded bool) plan.Decision {
 	case !applies:
 		return plan.Converge("NoSnapshots")
 	case snapshots.Suspended(s.Cluster) != "":
-		return plan.Wait("Suspended", snapshots.Suspended(s.Cluster))
+		return plan.Wait("Suspended", snapshots.Suspended(s.Cluster)).AsPlanned()
 	case record.Since.IsZero():
 		return write(s, snapshots.Record{Since: s.Now.UTC().Truncate(time.Second)}, "EtcdSnapshotPolicy "+s.Policy.Name+" applies")
 	case job != nil && job.Result == nil:

@@ -73,7 +73,7 @@ func decide(s Snapshot, warning *plan.Warning) (_ plan.Decision, active bool) {
 	decided := planWaves(s, warning)
 	leaving := slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return t.Selected })
 	if decided.Outcome.Kind == plan.Converged && len(leaving) > 0 {
-		decided = plan.Wait(helmv1.HelmReleaseProxySpecsUpdatingReason, removalMessage(leaving))
+		decided = waitForClusters(helmv1.HelmReleaseProxySpecsUpdatingReason, removalMessage(leaving), leaving)
 	}
 	return decided, true
 }

@@ -117,7 +117,7 @@ func (p progress) explain() plan.Decision {
 		}
 		if cause := stopCause(t); cause != "" && left > 0 {
 			return plan.Block(helmv1.WaveStoppedReason, fmt.Sprintf("%s, because %s; correct the chart or the cluster, or continue without it: %s", waiting, cause,
-				charts.SkipCommand(t.Release)))
+				charts.SkipCommand(t.Release))).For(clusterv1.ClusterKind, t.name())
 		}
 	}
 	switch {
@@ -127,13 +127,22 @@ func (p progress) explain() plan.Decision {
 	case len(p.unknown) > 0:
 		return plan.Wait(updating, "waiting for the current state of Cluster "+names(p.unknown))
 	case left > 0 && p.Proving != "":
-		return plan.Wait(waves.ProvingReason, waiting+": "+p.Proving).RecheckAt(p.Proven)
+		return plan.Wait(waves.ProvingReason, waiting+": "+p.Proving).AsPlanned().RecheckAt(p.Proven)
 	case left > 0:
-		return plan.Wait(updating, fmt.Sprintf("%s for the release on %s", waiting, names(p.Holding)))
+		return waitForClusters(updating, fmt.Sprintf("%s for the release on %s", waiting, names(p.Holding)), p.Holding)
 	case len(p.later) > 0:
-		return plan.Wait(updating, "waiting for Clusters that are paused or have no control plane yet: "+names(p.later))
+		return waitForClusters(updating, "waiting for Clusters that are paused or have no control plane yet: "+names(p.later), p.later)
 	}
 	return plan.Converge(clusterv1.UpToDateReason)
+}
+
+// waitForClusters may last any time, because each Cluster reports its own trouble.
+func waitForClusters(reason, message string, targets []Target) plan.Decision {
+	decided := plan.Wait(reason, message)
+	if len(targets) == 0 {
+		return decided
+	}
+	return decided.For(clusterv1.ClusterKind, targets[0].name()).AsPlanned()
 }
 
 func stopCause(t Target) string {

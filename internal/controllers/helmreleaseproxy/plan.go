@@ -114,8 +114,8 @@ func planRelease(s Snapshot, record charts.Record) plan.Decision {
 	case s.ContentProblem != "":
 		return settleBefore(s, plan.Block(helmv1.ContentUnavailableReason, s.ContentProblem))
 	case !final && !s.followsContent() && s.ContentDigest != release.Spec.ContentDigest:
-		return settleBefore(s,
-			plan.Wait(helmv1.PreparingToHelmInstallReason, "the content of archive or valuesFrom has changed; waiting for the wave that brings it to this Cluster"))
+		return settleBefore(s, plan.Wait(helmv1.PreparingToHelmInstallReason,
+			"the content of archive or valuesFrom has changed; waiting for the wave that brings it to this Cluster").AsPlanned())
 	}
 	if decided, waits := waitForDependencies(s); waits {
 		return settleBefore(s, decided)

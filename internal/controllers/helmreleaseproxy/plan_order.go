@@ -40,11 +40,12 @@ func waitForDependencies(s Snapshot) (_ plan.Decision, waits bool) {
 		switch {
 		case !s.applies(chart):
 			return plan.Block(helmv1.WaitingForDependencyReason,
-				fmt.Sprintf("HelmChartProxy %s does not exist or does not select Cluster %s; change that, or remove it from dependsOn", name, s.Cluster.Name)), true
+				fmt.Sprintf("HelmChartProxy %s does not exist or does not select Cluster %s; change that, or remove it from dependsOn", name, s.Cluster.Name)).
+				For(helmv1.HelmChartProxyKind, name), true
 		case i < 0 || !charts.Ready(s.Others[i]):
-			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the release of HelmChartProxy "+name+" to be ready"), true
+			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the release of HelmChartProxy "+name+" to be ready").AsPlanned(), true
 		case !s.absent() && slices.Contains(s.Outdated, name): // a missing release does not wait for the waves of another chart
-			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the change of HelmChartProxy "+name+" to reach this Cluster"), true
+			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the change of HelmChartProxy "+name+" to reach this Cluster").AsPlanned(), true
 		}
 	}
 	return plan.Decision{}, false

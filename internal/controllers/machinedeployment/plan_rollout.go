@@ -30,7 +30,7 @@ func reconcileSets(s state) plan.Decision {
 	case s.newSet == nil && !s.rolloutPaused:
 		return createSet(s)
 	case s.newSet == nil && len(s.activeSets()) == 0:
-		return plan.Wait(rolloutsPausedReason, "no MachineSet is created for spec.template while spec.paused is true")
+		return plan.Wait(rolloutsPausedReason, "no MachineSet is created for spec.template while spec.paused is true").AsPlanned()
 	}
 	step := nextStep(s)
 	if scaled := scaleSets(s, step); len(scaled) > 0 {
@@ -173,16 +173,16 @@ func selectorChanged(s state) bool {
 // waitForProgress explains the state of a MachineDeployment without actions.
 func waitForProgress(s state, step machines.RolloutStep) plan.Decision {
 	outdated, deleting := len(s.outdated), s.deletingSets()
-	have, want := len(s.Machines), s.replicas
+	have, want, subject := len(s.Machines), s.replicas, plan.Pluralize(outdated, "outdated Machine is", "outdated Machines are")
 	switch {
 	case step.WaitFor >= 0:
 		return plan.Wait("WaitingForMachineSet", fmt.Sprintf("waiting for MachineSet %s to report its Machines after it was scaled", s.sets[step.WaitFor].Name))
 	case waitsForWindow(s):
 		return *s.Gate.Hold()
 	case outdated > 0 && s.rolloutPaused:
-		return plan.Wait(rolloutsPausedReason, fmt.Sprintf("%s not replaced while spec.paused is true", plan.Pluralize(outdated, "outdated Machine is", "outdated Machines are")))
+		return plan.Wait(rolloutsPausedReason, subject+" not replaced while spec.paused is true").AsPlanned()
 	case outdated > 0 && s.rollout.OnDelete && have <= want && have-outdated == s.newSetState().Replicas:
-		return plan.Wait("WaitingForDeletion", fmt.Sprintf("%s replaced only after you delete them, because spec.rollout.strategy.type is OnDelete", plan.Pluralize(outdated, "outdated Machine is", "outdated Machines are")))
+		return plan.Wait("WaitingForDeletion", subject+" replaced only after you delete them, because spec.rollout.strategy.type is OnDelete").AsPlanned()
 	case outdated > 0:
 		return plan.Wait(clusterv1.RollingOutReason, plan.Pluralize(outdated, "outdated Machine is left: ", "outdated Machines are left: ")+rolloutWaitMessage(s))
 	case len(deleting) > 0:

@@ -76,7 +76,9 @@ func delegate(s state) *plan.Decision {
 		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason, maintenancev1.NoWindowReason:
 			return new(plan.Block(reported.Reason, reported.Message))
 		case clusterv1.InPlaceUpdatingReason, maintenancev1.WaitingForWindowReason, configv1.WaitingForSettingsReason:
-			return new(plan.Wait(reported.Reason, reported.Message))
+			decided := plan.Wait(reported.Reason, reported.Message)
+			decided.Outcome.Planned = s.rolloutPaused || reported.Reason != clusterv1.InPlaceUpdatingReason
+			return &decided
 		}
 	}
 	return new(plan.Wait(clusterv1.InPlaceUpdatingReason, "waiting for MachineSet "+s.newSet.Name))

@@ -96,7 +96,7 @@ func decideOutcome(s state) plan.Decision {
 		return *problem
 	}
 	if messages := notHealthyMessages(s.targets); len(messages) > 0 {
-		return plan.Wait("WaitingForMachines", joinMessages(messages))
+		return plan.Wait("WaitingForMachines", joinMessages(messages)).AsPlanned() // as in a maintenance; each Machine reports its own trouble
 	}
 	if len(s.targets) == 0 {
 		return plan.Converge("NoMachines")

@@ -180,7 +180,7 @@ func surplusMachines(s state) []*clusterv1.Machine {
 func holdSurplus(s state) *plan.Decision {
 	for _, machine := range surplusMachines(s) {
 		if record := hostcare.RecordOf(machine); record.Holds() {
-			return new(plan.Wait(hostcare.MaintenanceReason, record.Message(machine)))
+			return new(plan.Wait(hostcare.MaintenanceReason, record.Message(machine)).AsPlanned())
 		}
 	}
 	if !slices.ContainsFunc(s.active, volumes.Pinned) {
@@ -226,7 +226,7 @@ func scaleUp(s state) plan.Decision {
 	deleting := have - len(s.active)
 	switch {
 	case have < want && s.creationDisabled:
-		return plan.Wait(machines.CreationDisabledReason, creationDisabledMessage)
+		return plan.Wait(machines.CreationDisabledReason, creationDisabledMessage).AsPlanned()
 	case have < want:
 		if problem := preflight(s.Snapshot); problem != nil {
 			return *problem
@@ -235,7 +235,7 @@ func scaleUp(s state) plan.Decision {
 			return starts.Hold().RecheckAt(s.Now.Add(unreadableRecheck))
 		}
 		if isSurgeBetweenWindows(s) {
-			return plan.Wait("WaitingForMachineDeployment", templateOwner(s.Snapshot)+" has enough Machines, and no maintenance window is open")
+			return plan.Wait("WaitingForMachineDeployment", templateOwner(s.Snapshot)+" has enough Machines, and no maintenance window is open").AsPlanned()
 		}
 		creates, err := machineCreates(s, min(want-have, maxActions))
 		if err != nil {

@@ -35,7 +35,7 @@ func rollOutInPlace(s state) plan.Decision {
 	case invalid != nil:
 		return plan.Block(inplace.NotPossibleReason, templateOwner(s.Snapshot)+": "+invalid.Error())
 	case s.Deployment.Spec.Paused != nil && *s.Deployment.Spec.Paused:
-		return plan.Wait(clusterv1.InPlaceUpdatingReason, "no Machine is updated while spec.paused of its MachineDeployment is true")
+		return plan.Wait(clusterv1.InPlaceUpdatingReason, "no Machine is updated while spec.paused of its MachineDeployment is true").AsPlanned()
 	case s.Update.problem() != "":
 		return plan.Block(inplace.NotPossibleReason, s.Update.problem()+"; create it, or correct spec.template of "+templateOwner(s.Snapshot))
 	}

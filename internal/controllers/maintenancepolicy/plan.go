@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
@@ -42,9 +43,10 @@ func Plan(s Snapshot) plan.Plan[maintenancev1.MaintenancePolicyStatus] {
 		decided = plan.Wait(clusterv1.PausedReason, why)
 	default:
 		p = newProgress(s, limits)
-		decided = p.decide(s.Policy.Name)
+		decided = p.decide(s)
 	}
-	result := plan.New(decided.RecheckAt(plan.Earliest(p.recheck, p.Proven, gate.Recheck)), newStatus(s, gate, invalid, decided.Outcome, p.pending))
+	decided.Recheck = plan.Earliest(decided.Recheck, p.recheck, p.Proven, gate.Recheck)
+	result := plan.New(decided, newStatus(s, gate, invalid, decided.Outcome, p.pending))
 	result.Warning = p.Warning
 	if len(p.obstacles) > 0 {
 		result.Warning = plan.Warning{Reason: p.obstacles[0].Reason, Message: sentence(p.obstacles[0])}
@@ -157,14 +159,14 @@ func sentence(patch maintenancev1.PendingPatch) string {
 	return fmt.Sprintf("%s for Cluster %s: %s", patch.Version, patch.Cluster, patch.Message)
 }
 
-func (p progress) decide(policy string) plan.Decision {
+func (p progress) decide(s Snapshot) plan.Decision {
 	switch {
 	case len(p.pending)+len(p.Record) == 0:
 		return plan.Converge("UpToDate")
 	case len(p.pending) == 0:
 		return plan.Act(upgradingReason, "", p.Record...)
 	case len(p.Next) == 0:
-		decided := plan.Wait(p.pending[0].Reason, sentence(p.pending[0]))
+		decided := p.hold(s)
 		decided.Actions = p.Record
 		return decided
 	}
@@ -180,10 +182,28 @@ func (p progress) decide(policy string) plan.Decision {
 				created[template] = true
 				actions = append(actions, plan.Create{Object: template, Reason: "it has the image of " + c.Target})
 			}
-			actions = append(actions, edit.patch(c.Target, policy))
+			actions = append(actions, edit.patch(c.Target, s.Policy.Name))
 		}
 	}
 	return plan.Act(upgradingReason, sentence(p.pending[0]), actions...)
+}
+
+// hold explains the first pending patch, which is the cause of the others.
+func (p progress) hold(s Snapshot) plan.Decision {
+	first := p.pending[0]
+	cluster := s.Clusters[slices.IndexFunc(s.Clusters, func(c Cluster) bool { return c.Name == first.Cluster })].Cluster
+	waiting := plan.Wait(first.Reason, sentence(first)).AsPlanned()
+	switch reason := first.Reason; {
+	case reason == waves.ProvingReason:
+		return waiting
+	case reason == clusterv1.PausedReason && lifecycle.Moving(cluster):
+		waiting.Outcome.Reason = movingReason
+	case slices.Contains(p.obstacles, first), reason == clusterv1.PausedReason, reason == waves.StoppedReason, reason == revertedReason,
+		reason == maintenancev1.NoWindowReason:
+		blocked := plan.Block(reason, sentence(first)).For(clusterv1.ClusterKind, first.Cluster)
+		return nodeimages.UnlessBuilt(blocked, cluster, nodeimages.NeededSince(s.Policy.Status.Conditions, s.Now), s.Now)
+	}
+	return waiting.For(clusterv1.ClusterKind, first.Cluster)
 }
 
 // patch fails if the spec has changed meanwhile, so that it never takes back a user's newer version.

@@ -68,7 +68,7 @@ func TestWaves(t *testing.T) {
 			"a written, b": "Upgrading", "a stuck, b": "Upgrading", "a, b done workers": "Upgrading b",
 			"a done down, b": unhealthyReason, "a done busy, b": unhealthyReason, "a down, b": unhealthyReason,
 			"a busy, b": "Upgrading b", "a busy canary, b": busyReason, "a git, b": "Upgrading b", "a git canary, b": gitOpsReason,
-			"a paused down canary, b": "Upgrading b", "a paused moving done, b": "Paused",
+			"a paused down canary, b": "Upgrading b", "a paused moving done, b": movingReason,
 		},
 		12: {"a": maintenancev1.WaitingForWindowReason, "a override": maintenancev1.WaitingForWindowReason, "a done workers override": "Upgrading a"},
 	} {
@@ -86,6 +86,17 @@ func TestWaves(t *testing.T) {
 			if hour == 12 && (p.Recheck.Hour() != 22 || !p.Recheck.Equal(p.Status.NextOpening.Time)) {
 				t.Errorf("%s: the recheck is at %s, and the opening at %s", clusters, p.Recheck, p.Status.NextOpening)
 			}
+		}
+	}
+}
+
+func TestOnlyObstaclesBlock(t *testing.T) {
+	for clusters, want := range map[string]string{
+		"a git": "Blocked false a", "a paused": "Blocked false a", "a paused moving done, b": "Waiting true a", "a, b done down": "Waiting true b",
+	} {
+		outcome := Plan(snapshotOf(23, clusters)).Outcome
+		if got := fmt.Sprintf("%s %t %s", outcome.Kind, outcome.Planned, outcome.Awaited.Name); got != want {
+			t.Errorf("%s: got %q, want %q", clusters, got, want)
 		}
 	}
 }

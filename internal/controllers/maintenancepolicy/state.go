@@ -85,6 +85,9 @@ const (
 	unsupportedReason = "NeedsManualUpgrade"
 )
 
+// movingReason is the outcome for the pause of a move, because the engine publishes no wait with the reason Paused.
+const movingReason = "ClusterMoving"
+
 func hasPatches(policy *maintenancev1.MaintenancePolicy) bool {
 	return policy.Spec.PatchVersions != nil
 }

@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -31,6 +32,8 @@ func newStatus(s Snapshot, gate windows.Gate, invalid error, outcome plan.Outcom
 		wanted = append(wanted, conditions.True(maintenancev1.PatchedCondition, outcome.Reason, ""))
 	case outcome.Kind == plan.Acting && s.LastFailure != nil:
 		wanted = append(wanted, conditions.False(maintenancev1.PatchedCondition, s.LastFailure.Reason, s.LastFailure.Action+": "+s.LastFailure.Message))
+	case outcome.Reason == movingReason:
+		wanted = append(wanted, conditions.False(maintenancev1.PatchedCondition, clusterv1.PausedReason, outcome.Message))
 	default:
 		wanted = append(wanted, conditions.False(maintenancev1.PatchedCondition, outcome.Reason, outcome.Message))
 	}

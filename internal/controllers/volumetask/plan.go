@@ -29,6 +29,9 @@ func Plan(snapshot Snapshot) plan.Plan[storagev1.VolumeTaskStatus] {
 	s := newState(snapshot)
 	decided := s.decide()
 	status := s.status(decided.Outcome)
+	if status.Blocked && decided.Outcome.Kind != plan.Blocked { // a write keeps failing, or a failed check is repeated
+		decided.Outcome = plan.Block(storagev1.VolumeTaskBlockedReason, status.Message).Outcome
+	}
 	if !s.record.Step.Ended() || conditions.HasStatus(status.GetConditions(), storagev1.PodsStoppedCondition, metav1.ConditionTrue) {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(s.pollInterval())))
 	}

@@ -110,7 +110,7 @@ func (p Preflight) controlPlaneIsStable() *plan.Decision {
 		return problem
 	case lowest.LessThan(desired):
 		return new(plan.Wait("ControlPlaneNotStable", fmt.Sprintf("%s is being upgraded from v%s to v%s; Machines are created afterwards",
-			p.controlPlaneName(), lowest, desired)))
+			p.controlPlaneName(), lowest, desired)).AsPlanned())
 	default:
 		return nil
 	}
@@ -172,7 +172,7 @@ func (p Preflight) controlPlaneVersionSkew() *plan.Decision {
 	}
 	if text := p.ControlPlane.DesiredVersion(); versions.IsOlder(p.Version, text) || versions.IsOlder(text, p.Version) {
 		return new(plan.Wait("ControlPlaneVersionSkew", fmt.Sprintf("%s has version v%s and %s has v%s; Machines are created after the topology has updated the version",
-			p.TemplateOwner, wanted, p.controlPlaneName(), desired)))
+			p.TemplateOwner, wanted, p.controlPlaneName(), desired)).AsPlanned())
 	}
 	return nil
 }

@@ -43,6 +43,9 @@ const (
 // NeedsAction reports whether the files promise something that the cluster will not get.
 func (s State) NeedsAction() bool { return s == TooLate || s == Incomplete }
 
+// NotHealthyReason is that of ClusterSettings for which no Cluster waits, while one that has them is not healthy.
+const NotHealthyReason = "ClusterNotHealthy"
+
 // Remark names a difference between the files and a Cluster.
 type Remark struct {
 	Field string

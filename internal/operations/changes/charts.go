@@ -101,11 +101,11 @@ func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned f
 			open = append(open, cluster.Name)
 		}
 	}
-	switch {
+	switch blocked := diagnosis.IsBlocked(chart.Status.Conditions); {
 	case len(open) == 0 && (!planned.Written || ready.Status == metav1.ConditionTrue):
 		return "", false
-	case len(open) == 0 || diagnosis.ChartNeedsAction(*ready):
-		return cmp.Or(ready.Message, ready.Reason), diagnosis.ChartNeedsAction(*ready) && !corrected
+	case len(open) == 0 || blocked:
+		return cmp.Or(ready.Message, ready.Reason), blocked && !corrected
 	}
 	return "waiting for Cluster " + plan.JoinFirst(open, 3, ", "), false
 }

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/settings"
@@ -78,7 +79,7 @@ func (p Planner) settingsState(ctx context.Context, key client.ObjectKey) (pendi
 	case applied.Status == metav1.ConditionTrue || applied.Reason == configv1.NoClustersReason: // the plan has warned of that
 		return "", false
 	default:
-		return phrase.OneLine(applied.Message), diagnosis.SettingsNeedAction(*applied)
+		return phrase.OneLine(applied.Message), diagnosis.IsBlocked(object.Status.Conditions) || applied.Reason == clusterv1.PausedReason
 	}
 }
 

@@ -12,7 +12,7 @@ const WaitingReason = "WaitingForTurn"
 const Message = "the cluster waits in the queue of new clusters, and starts by itself"
 
 // Hold is the decision of a part that waits.
-func Hold() plan.Decision { return plan.Wait(WaitingReason, Message) }
+func Hold() plan.Decision { return plan.Wait(WaitingReason, Message).AsPlanned() }
 
 // ReasonOr returns the reason for a condition that reports an outcome.
 func ReasonOr(outcome plan.Outcome, otherwise string) string {

@@ -163,11 +163,11 @@ func (g Gate) Hold() *plan.Decision {
 	case !g.Closed:
 		return nil
 	case g.AwaitsSettings:
-		return new(plan.Wait(configv1.WaitingForSettingsReason, g.Message).RecheckAt(g.Recheck))
+		return new(plan.Wait(configv1.WaitingForSettingsReason, g.Message).AsPlanned().RecheckAt(g.Recheck))
 	case g.Opens.IsZero():
 		return new(plan.Block(maintenancev1.NoWindowReason, g.Message).RecheckAt(g.Recheck))
 	}
-	return new(plan.Wait(maintenancev1.WaitingForWindowReason, g.Message).RecheckAt(g.Opens))
+	return new(plan.Wait(maintenancev1.WaitingForWindowReason, g.Message).AsPlanned().RecheckAt(g.Opens))
 }
 
 // IsHold reports whether the reason of an outcome or a condition is from Hold.

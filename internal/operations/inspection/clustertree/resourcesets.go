@@ -3,6 +3,7 @@
 package clustertree
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -15,6 +16,8 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -49,8 +52,8 @@ func (t Tree) AppliedResources(set addonsv1.ClusterResourceSet) (count int, last
 	return count, last
 }
 
-// forCluster returns the set with a condition ResourcesApplied that is about this Cluster only. The original one
-// summarizes all selected Clusters.
+// forCluster returns the set with a condition ResourcesApplied and an outcome that are about this Cluster only. The original ones
+// summarize all selected Clusters.
 func (t Tree) forCluster(set addonsv1.ClusterResourceSet) addonsv1.ClusterResourceSet {
 	summary := conditions.Find(set.Status.Conditions, addonsv1.ResourcesAppliedCondition)
 	if summary == nil || summary.Status == metav1.ConditionTrue {
@@ -58,6 +61,7 @@ func (t Tree) forCluster(set addonsv1.ClusterResourceSet) addonsv1.ClusterResour
 	}
 	own := *summary
 	applied, last := t.AppliedResources(set)
+	mistakes, waits, refused := t.notAppliedCauses(set)
 	changeIsInvalid := own.Reason != addonsv1.NotAppliedReason && set.Spec.Strategy == string(addonsv1.ClusterResourceSetStrategyReconcile)
 	switch all := len(set.Spec.Resources); {
 	case applied >= all && !changeIsInvalid:
@@ -66,45 +70,36 @@ func (t Tree) forCluster(set addonsv1.ClusterResourceSet) addonsv1.ClusterResour
 		return set // an invalid resource affects all Clusters
 	default:
 		own.Message = fmt.Sprintf("%d of %s applied to Cluster %s", applied, plan.Pluralize(all, "resource", "resources"), t.Cluster.Name)
-		if causes := slices.Concat(t.notAppliedCauses(set)); len(causes) > 0 {
+		if causes := slices.Concat(mistakes, waits); len(causes) > 0 {
 			own.Message += ": " + strings.Join(causes, "; ")
 		}
 	}
-	set.Status.Conditions = slices.Clone(set.Status.Conditions)
-	for i := range set.Status.Conditions {
-		if set.Status.Conditions[i].Type == own.Type {
-			set.Status.Conditions[i] = own
-		}
+	set.Status.Conditions = slices.DeleteFunc(slices.Clone(set.Status.Conditions), outcomes.Is)
+	*conditions.Find(set.Status.Conditions, own.Type) = own
+	if len(mistakes) > 0 && own.Status != metav1.ConditionTrue {
+		blocked := outcomes.New("clusterresourceset", outcomes.Blocked, refused, own.Reason, own.Message)
+		blocked.LastTransitionTime, blocked.ObservedGeneration = own.LastTransitionTime, own.ObservedGeneration
+		set.Status.Conditions = append(set.Status.Conditions, blocked.Condition)
 	}
 	return set
 }
 
-// ResourceSetNeedsAction reports whether an object is a set with a resource that the Cluster gets only after a correction.
-func (t Tree) ResourceSetNeedsAction(object Object) bool {
-	set, ok := object.Object.(*addonsv1.ClusterResourceSet)
-	if !ok {
-		return false
-	}
-	mistakes, _ := t.notAppliedCauses(*set)
-	return len(mistakes) > 0
-}
-
-// notAppliedCauses returns the causes that the controller recorded in the binding, by resource.
-func (t Tree) notAppliedCauses(set addonsv1.ClusterResourceSet) (mistakes, waits []string) {
+// notAppliedCauses returns the causes that the controller recorded in the binding, by resource, and the resource of the first mistake.
+func (t Tree) notAppliedCauses(set addonsv1.ClusterResourceSet) (mistakes, waits []string, refused facts.Subject) {
 	var notes map[string]struct {
 		Cause       string `json:"cause"`
 		NeedsAction bool   `json:"needsAction"`
 	}
 	if t.ResourceSetBinding == nil || json.Unmarshal([]byte(t.ResourceSetBinding.Annotations[addonsv1.NotAppliedAnnotation]), &notes) != nil {
-		return nil, nil
+		return nil, nil, refused
 	}
 	for _, resource := range set.Spec.Resources {
 		name := resource.Kind + "/" + resource.Name
 		if note := notes[set.Name+"/"+name]; note.NeedsAction {
-			mistakes = append(mistakes, name+": "+note.Cause)
+			mistakes, refused = append(mistakes, name+": "+note.Cause), cmp.Or(refused, facts.Subject{Kind: resource.Kind, Name: resource.Name})
 		} else if note.Cause != "" {
 			waits = append(waits, name+": "+note.Cause)
 		}
 	}
-	return mistakes, waits
+	return mistakes, waits, refused
 }

@@ -19,11 +19,11 @@ func ClassState(class *clusterv1.ClusterClass) string {
 			return problem + " is False"
 		}
 	}
+	if IsBlocked(class.Status.Conditions) || conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionUnknown) {
+		return "blocked"
+	}
 	if conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue) {
 		return "changing its clusters"
-	}
-	if conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionUnknown) {
-		return "blocked"
 	}
 	return "ready"
 }

@@ -40,7 +40,7 @@ func (a analysis) childrenOfBinding(clustertree.Object) []clustertree.Object {
 // childrenOfChart has no releases while the chart has a problem of its own.
 func (a analysis) childrenOfChart(chart clustertree.Object) []clustertree.Object {
 	return slices.DeleteFunc(each(a.Releases, clustertree.Of), func(release clustertree.Object) bool {
-		return charts.ChartOf(release) != chart.GetName() || chartIsBlocked(chart)
+		return charts.ChartOf(release) != chart.GetName() || a.chartIsBlocked(chart)
 	})
 }
 

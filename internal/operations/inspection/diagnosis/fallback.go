@@ -8,7 +8,9 @@ import (
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
@@ -53,6 +55,7 @@ var blockedReasons = []string{
 	"ImageNotAvailable", "NameTaken", "ContainerEngineUnavailable", "BootstrapFailed", containerDeletedReason, "KubeletRestarting",
 	clusterv1.ReconcileFailedReason, clusterv1.RotationBlockedReason, clusterv1.RestoreBlockedReason, addonsv1.WrongSecretTypeReason, "InvalidManifest",
 	hostsv1.NoHostFitsReason, hostsv1.HostLostReason, hostsv1.BundleNotAvailableReason,
+	configv1.SettingsRefusedReason, helmv1.WaveStoppedReason, helmv1.HelmInstallOrUpgradeFailedReason,
 }
 
 func isKnownBlock(c metav1.Condition) bool {

@@ -201,7 +201,7 @@ func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
 		}
 	}
 	for _, release := range a.releases(cluster) {
-		if chartIsBlocked(release) && !isOfEarlierSpec(Problem{Object: release, Condition: *chartProblem(release)}) {
+		if len(release.Outcomes) == 0 && a.chartIsBlocked(release) && !isOfEarlierSpec(Problem{Object: release, Condition: *chartProblem(release)}) {
 			list = append(list, Problem{Object: release, Condition: *chartProblem(release), NeedsAction: true})
 		}
 	}

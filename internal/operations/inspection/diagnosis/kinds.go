@@ -4,50 +4,36 @@ package diagnosis
 
 import (
 	"cmp"
-	"regexp"
-	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
-	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
 // AddressClaimKind is served for IPAM providers. Slipway has no controller for it.
 const AddressClaimKind = "IPAddressClaim"
 
-// kindRule explains a kind that is no part of a cluster's machines, and so is its own root cause.
-type kindRule struct {
-	// notReady is nil for a kind that has the condition Ready from Subject.
-	notReady    func(clustertree.Object) *metav1.Condition
-	needsAction func(metav1.Condition) bool
-}
-
-var kindRules = map[string]kindRule{
-	configv1.ClusterSettingsKind:        {settingsNotApplied, SettingsNeedAction},
-	clusterv1.ClusterClassKind:          {classNotReady, classNeedsAction},
-	maintenancev1.MaintenancePolicyKind: {policyNotReady, policyNeedsAction},
-	runtimev1.ExtensionConfigKind:       {notDiscovered, isFalse},
-	storagev1.VolumeTaskKind:            {taskNotReady, taskNeedsAction},
-	storagev1.VolumePolicyKind:          {nil, isFalse},
-	etcdv1.EtcdSnapshotPolicyKind:       {nil, isFalse},
-	AddressClaimKind:                    {withoutAddress, isFalse},
+// kindRules explain the kinds that are no part of a cluster's machines, and so are their own root cause. Subject gives policies a condition Ready.
+var kindRules = map[string]func(clustertree.Object) *metav1.Condition{
+	configv1.ClusterSettingsKind: settingsNotApplied, clusterv1.ClusterClassKind: classNotReady, maintenancev1.MaintenancePolicyKind: policyNotReady,
+	runtimev1.ExtensionConfigKind: notDiscovered, storagev1.VolumeTaskKind: taskNotReady, AddressClaimKind: withoutAddress,
+	storagev1.VolumePolicyKind: abnormal, etcdv1.EtcdSnapshotPolicyKind: abnormal,
 }
 
 // StandsAlone reports whether the problems of a kind are its own root cause.
-func StandsAlone(kind string) bool { return kindRules[kind].needsAction != nil }
+func StandsAlone(kind string) bool { return kindRules[kind] != nil }
 
 // HasNoStatus reports whether no controller reports on an object, although others use it.
 func HasNoStatus(object clustertree.Object) bool {
@@ -56,54 +42,49 @@ func HasNoStatus(object clustertree.Object) bool {
 }
 
 func ofOwnKind(object clustertree.Object) *metav1.Condition {
-	if rule := kindRules[object.Kind].notReady; rule != nil {
+	if rule := kindRules[object.Kind]; rule != nil {
 		return rule(object)
 	}
 	return nil
 }
 
-// ownProblem is for a kind that stands alone; nil if the object is ready.
-func ownProblem(object clustertree.Object) *Problem {
-	condition := NotReady(object)
-	if condition == nil {
+// OwnProblem is for a kind that stands alone; nil if the object is ready.
+func OwnProblem(tree clustertree.Tree, object clustertree.Object) *Problem {
+	c := NotReady(object)
+	if c == nil {
 		return nil
 	}
-	problem := &Problem{Object: object, Condition: *condition, Outcome: outcomeFor(clustertree.Tree{}, object, *condition)}
+	p := &Problem{Object: object, Condition: *c, Outcome: outcomeFor(tree, object, *c)}
 	switch {
-	case condition.Type == clusterv1.SetAsideCondition, condition.Type == clusterv1.PausedCondition:
-		problem.NeedsAction = true
-	case condition.Type == changeNotObserved.Type, isOfEarlierSpec(*problem):
-		problem.Condition = changeNotObserved
-	case condition.Reason != NotReportedReason:
-		problem.NeedsAction = BlockOf(object) != nil || kindRules[object.Kind].needsAction(*condition)
+	case c.Type == clusterv1.SetAsideCondition, c.Type == clusterv1.PausedCondition:
+		p.NeedsAction = true
+	case c.Type == changeNotObserved.Type, isOfEarlierSpec(*p):
+		p.Condition, p.Outcome = changeNotObserved, outcomes.Outcome{}
+	default:
+		p.Overdue = p.Outcome.State == outcomes.Waiting && analysis{clustertree.Tree{Now: tree.Now}}.isOverdue(*p)
+		p.NeedsAction = p.Overdue || isBlocked(tree, object) || stopsController(p.Outcome, tree.Now) || p.stopsNoController()
 	}
-	return problem
+	return p
+}
+
+// stopsNoController selects the problems that need action without an outcome: a pause, a flaw, or the bad end of a task or a claim.
+func (p Problem) stopsNoController() bool {
+	c := p.Condition
+	return c.Reason == clusterv1.PausedReason && p.Outcome.State == "" || c.Reason == configv1.NoClustersReason || c.Reason == clusterv1.HasMistakesReason ||
+		c.Type == storagev1.PodsStoppedCondition || isFalse(c) && (p.Kind == storagev1.VolumeTaskKind || p.Kind == AddressClaimKind)
 }
 
 // Proceeds reports whether a problem ends with time, and waits for nothing else.
 func (p Problem) Proceeds() bool {
-	return !p.NeedsAction && (p.Outcome.State == outcomes.Planned || p.Condition.Reason == waves.ProvingReason || p.Condition.Reason == configv1.RemovalStartsSoonReason ||
+	_, awaits := p.AwaitedCluster()
+	return !p.NeedsAction && (p.Outcome.State == outcomes.Planned && !awaits ||
 		p.Kind == storagev1.VolumeTaskKind && p.Condition.Type == storagev1.SucceededCondition)
-}
-
-// awaitedClusters find the first Cluster that a message names as its cause, with a namespace that may be empty.
-var awaitedClusters = map[string]*regexp.Regexp{
-	configv1.ClusterSettingsKind:            regexp.MustCompile(`^waiting for (?:Cluster|paused or new Clusters:) ()([-.a-z0-9]+)`),
-	clusterv1.ClusterClassKind:              regexp.MustCompile(`; Cluster ([-a-z0-9]+)/([-.a-z0-9]+) is not complete`),
-	maintenancev1.MaintenancePolicyKind:     regexp.MustCompile(`^\S+ for Cluster ()([-.a-z0-9]+): `),
-	storagev1.VolumePolicyKind:              regexp.MustCompile(`^Cluster ()([-.a-z0-9]+): `),
-	etcdv1.EtcdSnapshotPolicyKind:           regexp.MustCompile(`^Cluster ()([-.a-z0-9]+): `),
-	clustertree.ClusterResourceSetKind.Kind: regexp.MustCompile(`^not applied yet to Cluster ()([-.a-z0-9]+) `),
 }
 
 // AwaitedCluster returns the Cluster that keeps an object for many Clusters from being ready.
 func (p Problem) AwaitedCluster() (key types.NamespacedName, found bool) {
-	if pattern := awaitedClusters[p.Kind]; pattern != nil {
-		if match := pattern.FindStringSubmatch(p.Condition.Message); match != nil {
-			return types.NamespacedName{Namespace: cmp.Or(match[1], p.GetNamespace()), Name: match[2]}, true
-		}
-	}
-	return key, false
+	awaited, forMany := p.Outcome.Awaited, StandsAlone(p.Kind) || p.Kind == helmv1.HelmChartProxyKind || p.Kind == clustertree.ClusterResourceSetKind.Kind
+	return types.NamespacedName{Namespace: cmp.Or(awaited.Namespace, p.GetNamespace()), Name: awaited.Name}, forMany && awaited.Kind == clusterv1.ClusterKind
 }
 
 func isFalse(condition metav1.Condition) bool { return condition.Status == metav1.ConditionFalse }
@@ -130,31 +111,13 @@ func classNotReady(class clustertree.Object) *metav1.Condition {
 		return broken
 	}
 	stage := *rollout
-	stage.Reason = cmp.Or(waves.ReasonIn(stage.Message), stage.Reason)
+	stage.Reason = cmp.Or(HeldBy(clustertree.Tree{}, class, outcomes.Blocked, outcomes.Planned).Reason, stage.Reason) // the condition has one for all stages
 	return &stage
-}
-
-func classNeedsAction(c metav1.Condition) bool {
-	if c.Type == clusterv1.RollingOutCondition && c.Status == metav1.ConditionTrue {
-		return c.Reason != waves.ProvingReason && strings.Contains(c.Message, waves.ContinueAnnotation)
-	}
-	return c.Reason != runtimev1.WaitingForExtensionReason
 }
 
 // policyNotReady ignores the condition Open: a closed window is no problem.
 func policyNotReady(policy clustertree.Object) *metav1.Condition {
 	return cmp.Or(notTrue(policy, maintenancev1.ValidCondition), notTrue(policy, maintenancev1.PatchedCondition))
-}
-
-// patchObstacles keep a Cluster at its version until a user acts.
-var patchObstacles = []string{
-	waves.StoppedReason, maintenancev1.NoWindowReason, "VersionReverted", "ManagedByGitOps", "NeedsManualUpgrade", "ImageNotAvailable",
-	hostsv1.BundleNotAvailableReason,
-}
-
-func policyNeedsAction(c metav1.Condition) bool {
-	return c.Type == maintenancev1.ValidCondition || slices.Contains(patchObstacles, c.Reason) ||
-		c.Reason == clusterv1.PausedReason && !strings.Contains(c.Message, "being moved")
 }
 
 // notDiscovered compares generations itself, because the status has none.
@@ -176,10 +139,6 @@ func taskNotReady(task clustertree.Object) *metav1.Condition {
 	explained := *open
 	explained.Message = cmp.Or(open.Message, progress)
 	return &explained
-}
-
-func taskNeedsAction(c metav1.Condition) bool {
-	return isFalse(c) || c.Type == storagev1.PodsStoppedCondition || c.Reason == storagev1.ClaimHasDataReason || c.Reason == storagev1.VolumeTaskBlockedReason
 }
 
 // withoutAddress needs no condition, because some providers report none.

@@ -92,13 +92,12 @@ func hasStarted(m clusterv1.Machine) bool {
 func (a analysis) keepsChartAway(object clustertree.Object, problem metav1.Condition) bool {
 	if object.Kind == helmv1.HelmChartProxyKind {
 		hasRelease := slices.ContainsFunc(a.Releases, func(release *contract.Object) bool { return charts.ChartOf(release) == object.GetName() })
-		return ChartNeedsAction(problem) && problem.Reason != helmv1.WaveStoppedReason && !hasRelease
+		return a.chartIsBlocked(object) && problem.Reason != helmv1.WaveStoppedReason && !hasRelease
 	}
 	_, installed := object.GetAnnotations()[helmv1.InstalledAnnotation]
 	revision, _, _ := unstructured.NestedInt64(object.Content(), "status", "revision")
-	lacksDependency := problem.Reason == helmv1.WaitingForDependencyReason && BlockOf(object) != nil && object.GetDeletionTimestamp() == nil
 	_, timedOut := charts.TimedOut.First(object.Facts) // an effect of Nodes that run no Pods
-	return !installed && (lacksDependency || ChartNeedsAction(problem) && (revision == 0 || !timedOut))
+	return !installed && a.chartIsBlocked(object) && (revision == 0 || !timedOut)
 }
 
 // withFailedInstallation keeps the problem of the Machine as a finding, because the chart may have another purpose.

@@ -56,6 +56,15 @@ func BlockOf(object clustertree.Object) *metav1.Condition {
 	return nil
 }
 
+// IsBlocked reports whether the status of an object shows that its controller needs a user.
+func IsBlocked(status []metav1.Condition) bool {
+	return isBlocked(clustertree.Tree{}, clustertree.Object{Conditions: status, Outcomes: outcomes.In(status)})
+}
+
+func isBlocked(tree clustertree.Tree, object clustertree.Object) bool {
+	return HeldBy(tree, object, outcomes.Blocked).State != "" || len(object.Outcomes) == 0 && slices.ContainsFunc(object.Conditions, isKnownBlock)
+}
+
 // parts returns the objects whose controllers work for an object. A chart also works for other clusters. In a deletion, only the
 // objects that it has reached can delay it.
 func (a analysis) parts(start clustertree.Object) []clustertree.Object {
@@ -88,8 +97,11 @@ func (a analysis) withOutcomes(start clustertree.Object, chain Chain) Chain {
 	if root.NeedsAction || last < 0 && slices.ContainsFunc(a.children(start), a.needsActionBelow) {
 		return chain
 	}
-	switch stopped := a.stopped(start); {
-	case len(stopped) > 0 && last >= 0 && root.Replacement == nil && a.levelOf(root) == Failed:
+	mayBeCause := func(p Problem) bool {
+		return p.Kind != helmv1.HelmReleaseProxyKind || start.Kind != clusterv1.ClusterKind || explainsCluster(p.Object, start)
+	}
+	switch stopped := partition(a.stopped(start), mayBeCause); {
+	case len(stopped) > 0 && last >= 0 && root.Replacement == nil && (a.levelOf(root) == Failed || !mayBeCause(stopped[0])):
 		chain.Problems[last].NeedsAction = true // the failure explains more, and the stop is a finding of its own
 	case len(stopped) > 0:
 		return a.redirect(chain, a.path(start, stopped[0]))

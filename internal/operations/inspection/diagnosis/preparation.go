@@ -3,11 +3,10 @@
 package diagnosis
 
 import (
-	"strings"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -19,9 +18,8 @@ func awaitedPreparation(tree clustertree.Tree, p Problem) *Problem {
 	cluster := clustertree.OfCluster(tree.Cluster)
 	found := withStatus(cluster, configv1.SettingsAppliedCondition, metav1.ConditionFalse)
 	if found == nil || len(tree.ControlPlaneMachines()) > 0 {
-		// Each provider and the updates in place have a reason of their own, but all name this command.
 		found = withStatus(cluster, configv1.ProgramsAvailableCondition, metav1.ConditionFalse)
-		if found == nil || found.Reason != configv1.BuildingReason || !strings.Contains(p.Condition.Message, "slipway image build") {
+		if !nodeimages.IsBuilding(tree.Cluster) || !nodeimages.IsMissing(p.Condition.Reason) && p.Outcome.Reason != configv1.BuildingReason {
 			return nil
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
@@ -40,7 +39,7 @@ func conditionNeedsAction(c metav1.Condition) bool {
 	case clusterv1.PausedCondition, clusterv1.SetAsideCondition, clusterv1.EtcdQuorumLostCondition, storagev1.VolumeTasksProgressingCondition:
 		return IsAbnormal(c) && c.Status != metav1.ConditionUnknown
 	}
-	return c.Reason == configv1.BuildFailedReason || asksToStopPod(c) || SettingsNeedAction(c)
+	return c.Reason == configv1.BuildFailedReason || c.Reason == configv1.SettingsRefusedReason || asksToStopPod(c)
 }
 
 // TopologyFailed reports whether the controller cannot create a Cluster from its ClusterClass.
@@ -184,7 +183,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 		}
 		problem := Problem{Object: object, Condition: condition, Outcome: outcomeFor(tree, object, condition)}
 		explains := problem.Outcome.Reason == condition.Reason || problem.Outcome.Type == condition.Type
-		needsAction := conditionNeedsAction(condition) || condition.Type == addonsv1.ResourcesAppliedCondition && tree.ResourceSetNeedsAction(object)
+		needsAction := conditionNeedsAction(condition)
 		switch {
 		case AsksAboutUpdate(condition):
 			needsAction = isCurrentStop(tree, object, condition)

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -38,7 +37,7 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	a := analysis{tree}
 	if StandsAlone(start.Kind) {
 		var chain Chain
-		if problem := ownProblem(start); problem != nil {
+		if problem := OwnProblem(tree, start); problem != nil {
 			chain.Problems = []Problem{*problem}
 		}
 		return analysis{clustertree.Tree{StartControllers: tree.StartControllers}}.current(start, chain) // no failure of a Cluster explains it
@@ -149,7 +148,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 
 // needsAction reports whether a problem of the object itself needs action.
 func (a analysis) needsAction(object clustertree.Object) bool {
-	if waiting := awaitedStart(object); chartIsBlocked(object) || waiting != nil && lacksStart(*waiting) {
+	if waiting := awaitedStart(object); a.chartIsBlocked(object) || waiting != nil && lacksStart(*waiting) {
 		return true
 	}
 	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
@@ -209,7 +208,7 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 	return Problem{
 		Object: object, Condition: condition, Outcome: outcomeFor(a.Tree, object, condition),
 		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
-			hostNeedsAction(object, condition) || refusal != nil || lacksResource(object, condition) || ofCloud != "",
+			hostNeedsAction(object, condition) || refusal != nil || ofCloud != "",
 		Replacement: replacementFor(a.Tree, object, condition),
 	}
 }
@@ -313,9 +312,4 @@ func findCondition(list []metav1.Condition, matches func(metav1.Condition) bool)
 		return &list[i]
 	}
 	return nil
-}
-
-// lacksResource reports whether a ClusterResourceSet names a ConfigMap or Secret that is missing. Its reason is that of a wait.
-func lacksResource(object clustertree.Object, condition metav1.Condition) bool {
-	return object.Kind == clustertree.ClusterResourceSetKind.Kind && strings.HasSuffix(condition.Message, " does not exist; create it")
 }

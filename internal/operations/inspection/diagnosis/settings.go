@@ -12,23 +12,13 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
-	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
-var settingsReasons = []string{
-	configv1.SettingsRefusedReason, configv1.WithoutEffectReason, configv1.NoClustersReason, waves.StoppedReason, clusterv1.PausedReason,
-}
-
 // settingsNotApplied explains ClusterSettings themselves.
 func settingsNotApplied(object clustertree.Object) *metav1.Condition {
 	return withStatus(object, configv1.SettingsAppliedCondition, metav1.ConditionFalse)
-}
-
-// SettingsNeedAction reports whether a condition of ClusterSettings remains until a user acts.
-func SettingsNeedAction(condition metav1.Condition) bool {
-	return condition.Type == configv1.SettingsAppliedCondition && slices.Contains(settingsReasons, condition.Reason)
 }
 
 // awaitedSettings returns the problem of the ClusterSettings with the update strategy for which the rollout of an owner waits; none for
@@ -43,7 +33,7 @@ func awaitedSettings(tree clustertree.Tree, owner clustertree.Object) []Problem 
 				continue
 			}
 			// A value that has come too late holds no other back.
-			if problem := ownProblem(clustertree.OfSettings(&tree.Settings[i])); problem != nil && problem.Condition.Reason != configv1.WithoutEffectReason {
+			if problem := OwnProblem(tree, clustertree.OfSettings(&tree.Settings[i])); problem != nil && problem.Condition.Reason != configv1.WithoutEffectReason {
 				return []Problem{*problem}
 			}
 		}
@@ -74,15 +64,15 @@ func settingWarnings(tree clustertree.Tree, cluster clustertree.Object) (warning
 	remarks := tree.SettingRemarks()
 	for i := range tree.Settings {
 		object := clustertree.OfSettings(&tree.Settings[i])
-		stopped := settingsNotApplied(object)
+		stopped := OwnProblem(tree, object)
 		for _, remark := range remarks {
 			switch {
 			case remark.Object != nameInRemarks(&tree.Settings[i]):
 			case remark.State.NeedsAction():
 				condition := conditions.False(configv1.SettingsAppliedCondition, configv1.WithoutEffectReason, remark.Text)
 				warnings = append(warnings, Problem{Object: object, Condition: condition, NeedsAction: true})
-			case remark.State == settings.Pending && stopped != nil && stopped.Reason != configv1.WithoutEffectReason && SettingsNeedAction(*stopped):
-				warnings = append(warnings, Problem{Object: object, Condition: *stopped, NeedsAction: true})
+			case remark.State == settings.Pending && stopped != nil && stopped.Condition.Reason != configv1.WithoutEffectReason && stopped.NeedsAction:
+				warnings = append(warnings, *stopped)
 			}
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
@@ -22,7 +21,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -36,8 +37,6 @@ func RelatedKinds(kind schema.GroupVersionKind) []schema.GroupVersionKind {
 	switch kind.Kind {
 	case storagev1.VolumePolicyKind, etcdv1.EtcdSnapshotPolicyKind:
 		return []schema.GroupVersionKind{kind, clustertree.ClusterKind}
-	case clustertree.ClusterResourceSetKind.Kind:
-		return []schema.GroupVersionKind{clustertree.ClusterResourceSetBindingKind}
 	case helmv1.HelmChartProxyKind:
 		return []schema.GroupVersionKind{charts.ReleaseKind}
 	}
@@ -53,9 +52,9 @@ func Subject(tree *clustertree.Tree, object *unstructured.Unstructured, related 
 	clusters := typed[clusterv1.Cluster](related, clusterv1.ClusterKind)
 	switch subject.Kind {
 	case storagev1.VolumePolicyKind:
-		subject.Conditions = ofVolumePolicy(object, typed[storagev1.VolumePolicy](related, subject.Kind)).conditions(clusters)
+		ofVolumePolicy(object, typed[storagev1.VolumePolicy](related, subject.Kind)).report(&subject, clusters)
 	case etcdv1.EtcdSnapshotPolicyKind:
-		subject.Conditions = ofSnapshotPolicy(object, typed[etcdv1.EtcdSnapshotPolicy](related, subject.Kind)).conditions(clusters)
+		ofSnapshotPolicy(object, typed[etcdv1.EtcdSnapshotPolicy](related, subject.Kind)).report(&subject, clusters)
 	case storagev1.VolumeTaskKind:
 		if isPaused, why := lifecycle.Paused(tree.Cluster, object); isPaused && withStatus(subject, storagev1.SucceededCondition, metav1.ConditionUnknown) != nil {
 			subject.Conditions = append(subject.Conditions, lifecycle.PausedCondition(true, why))
@@ -63,15 +62,6 @@ func Subject(tree *clustertree.Tree, object *unstructured.Unstructured, related 
 	case helmv1.HelmChartProxyKind:
 		for _, release := range related {
 			tree.Releases = append(tree.Releases, &contract.Object{Unstructured: release, Contract: contract.V1Beta2})
-		}
-	case clustertree.ClusterResourceSetKind.Kind:
-		for _, set := range typed[addonsv1.ClusterResourceSet]([]*unstructured.Unstructured{object}, subject.Kind) {
-			subject = clustertree.OfResourceSet(set)
-		}
-		for _, binding := range typed[addonsv1.ClusterResourceSetBinding](related, clustertree.ClusterResourceSetBindingKind.Kind) {
-			if (clustertree.Tree{ResourceSetBinding: &binding}).ResourceSetNeedsAction(subject) {
-				tree.ResourceSetBinding = &binding
-			}
 		}
 	}
 	return subject
@@ -121,11 +111,12 @@ func ofSnapshotPolicy(object *unstructured.Unstructured, all []etcdv1.EtcdSnapsh
 	}}
 }
 
-// conditions returns Ready, with the reason and the message of the Cluster that is worst off.
-func (p clusterPolicy) conditions(clusters []clusterv1.Cluster) []metav1.Condition {
+// report gives a policy the condition Ready and an outcome, with the reason and the message of the Cluster that is worst off.
+func (p clusterPolicy) report(policy *clustertree.Object, clusters []clusterv1.Cluster) {
 	const name, most = clusterv1.ReadyCondition, 5
 	var own, superseded, troubled []string
 	var worst *metav1.Condition
+	var outcome outcomes.Outcome
 	for i := range clusters {
 		cluster := &clusters[i]
 		switch applying, selected := p.selects(cluster); {
@@ -137,7 +128,7 @@ func (p clusterPolicy) conditions(clusters []clusterv1.Cluster) []metav1.Conditi
 			if problem := p.problemOf(clustertree.OfCluster(cluster)); problem != nil {
 				troubled = append(troubled, cluster.Name)
 				if worst == nil || isFalse(*problem) && !isFalse(*worst) {
-					worst = problem
+					worst, outcome.Awaited = problem, facts.Subject{Kind: clusterv1.ClusterKind, Name: cluster.Name}
 				}
 			}
 		}
@@ -153,7 +144,11 @@ func (p clusterPolicy) conditions(clusters []clusterv1.Cluster) []metav1.Conditi
 		sentences := append([]string{"It applies to Cluster " + plan.JoinFirst(own, most, ", ")}, superseded...)
 		worst = new(conditions.True(name, clusterv1.ReadyReason, plan.JoinFirst(sentences, most, "; ")))
 	}
-	return []metav1.Condition{*worst}
+	outcome.Condition, outcome.State = *worst, outcomes.Waiting
+	if isFalse(*worst) {
+		outcome.State = outcomes.Blocked
+	}
+	policy.Conditions, policy.Outcomes = []metav1.Condition{*worst}, []outcomes.Outcome{outcome}
 }
 
 func (p clusterPolicy) problemOf(cluster clustertree.Object) *metav1.Condition {

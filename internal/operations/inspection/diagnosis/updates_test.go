@@ -10,6 +10,8 @@ import (
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -40,6 +42,7 @@ func TestMisspelledStrategyIsAWarning(t *testing.T) {
 func TestUndiscoveredExtensionIsNotReady(t *testing.T) {
 	config := clustertree.Object{Kind: "ExtensionConfig", Object: &runtimev1.ExtensionConfig{ObjectMeta: metav1.ObjectMeta{Name: "closed"}}}
 	config.Conditions = []metav1.Condition{{Type: runtimev1.DiscoveredCondition, Status: metav1.ConditionFalse, Reason: "NotDiscovered"}}
+	config.Outcomes = []outcomes.Outcome{outcomes.New("extensionconfig", outcomes.Blocked, facts.Subject{}, "NotDiscovered", "")}
 	if got := describe(RootCause(clustertree.Tree{}, config)); got != "ExtensionConfig/closed Discovered=NotDiscovered (needs action)" {
 		t.Errorf("the chain is %q", got)
 	}

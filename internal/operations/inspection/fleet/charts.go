@@ -67,7 +67,7 @@ func DescribeChart(object metav1.Object, all []metav1.Condition) Chart {
 		c.Tone = Good
 	case ready.Reason == clusterv1.PausedReason:
 		c.Tone = Neutral
-	case diagnosis.ChartNeedsAction(*ready):
+	case diagnosis.IsBlocked(all):
 		c.Tone = Bad
 	}
 	return c

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
@@ -77,8 +78,11 @@ func describeClass(class *clusterv1.ClusterClass, clusters map[string]Summary) C
 	if rollingOut {
 		c.Tone = Busy
 	}
+	if diagnosis.IsBlocked(class.Status.Conditions) {
+		c.Tone = Bad
+	}
 	for _, condition := range class.Status.Conditions {
-		if condition.Message != "" && condition.Type != clusterv1.ReconcilingCondition {
+		if condition.Message != "" && condition.Type != clusterv1.ReconcilingCondition && !outcomes.Is(condition) {
 			c.Messages = append(c.Messages, condition.Message)
 		}
 		if condition.Status == metav1.ConditionUnknown || condition.Status == metav1.ConditionFalse && diagnosis.IsAbnormal(condition) {

@@ -63,11 +63,11 @@ func describeSettings(object *configv1.ClusterSettings) Settings {
 		return s
 	}
 	s.State, s.Message = applied.Reason, applied.Message
-	switch {
+	switch problem := diagnosis.OwnProblem(clustertree.Tree{}, clustertree.OfSettings(object)); {
 	case applied.Status == metav1.ConditionTrue:
 		s.Tone = Good
 		return s
-	case diagnosis.SettingsNeedAction(*applied):
+	case problem != nil && problem.NeedsAction:
 		s.Tone, s.Next = Bad, explain(remedy.Advisor{}, clustertree.OfSettings(object)).Next
 		if applied.Reason == configv1.NoClustersReason {
 			s.Tone = Warn

@@ -63,6 +63,10 @@ func TestPageFollowsSettings(t *testing.T) {
 	v.edit("Cluster/demo", func(cluster *unstructured.Unstructured) {
 		cluster.SetAnnotations(map[string]string{keys.AppliedAnnotation: "updateStrategy=InPlaceOnly ClusterSettings/own\n"})
 	})
+	for _, reason := range []string{"ClusterNotHealthy", "Paused"} { // the value is in effect
+		v.addSettings("own", "clusterName: demo, priority: 1, updateStrategy: InPlaceOnly", reason)
+		expect("{updateStrategy InPlaceOnly ClusterSettings/own  []}", "!"+reason)
+	}
 	v.addSettings("own", "clusterName: demo, priority: 1, updateStrategy: InPlaceOnly", "Applied")
 	expect("{updateStrategy InPlaceOnly ClusterSettings/own  []}")
 	all := v.addSettings("all", "clusterSelector: {}, updateStrategy: InPlaceIfPossible", "Applied")

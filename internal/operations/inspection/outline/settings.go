@@ -3,6 +3,7 @@
 package outline
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/settings"
@@ -89,7 +91,12 @@ func HeldWaves(tree clustertree.Tree) (held []HeldWave) {
 			continue
 		}
 		nothingToApply := applied.Reason == configv1.NoClustersReason || applied.Reason == configv1.WithoutEffectReason
-		if !nothingToApply {
+		// These settings may be in effect everywhere.
+		unknown := applied.Reason == settings.NotHealthyReason || applied.Reason == clusterv1.PausedReason
+		pending := func(r settings.Remark) bool {
+			return r.State == settings.Pending && r.Object == cmp.Or(settings.Removed(&object), object.Name)
+		}
+		if !nothingToApply && (!unknown || slices.ContainsFunc(tree.SettingRemarks(), pending)) {
 			held = append(held, HeldWave{settings.Kind.Kind + "/" + object.Name, applied.Reason, applied.Message})
 		}
 	}

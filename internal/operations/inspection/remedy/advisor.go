@@ -160,9 +160,6 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	if cause.Condition.Type == clusterv1.SetAsideCondition {
 		return []Suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
 	}
-	if strings.Contains(cause.Condition.Message, waves.ContinueAnnotation) {
-		return a.forStoppedWave(cause)
-	}
 	if steps := a.forLostRestore(cause); steps != nil {
 		return steps
 	}

@@ -4,7 +4,6 @@ package remedy
 
 import (
 	"cmp"
-	"regexp"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -14,9 +13,6 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
 
-// stoppingCluster finds the Cluster in the message of a stopped wave.
-var stoppingCluster = regexp.MustCompile(`Cluster ([a-z0-9][-.a-z0-9]*) (has failed|is not available)`)
-
 func (a Advisor) forCharts(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
 	if cause.Kind == helmv1.HelmReleaseProxyKind && a.Tree.Cluster == nil && len(a.Tree.Releases) > 0 { // it was reached from its chart
@@ -24,12 +20,14 @@ func (a Advisor) forCharts(cause diagnosis.Problem) []Suggestion {
 	} else if cause.Kind == helmv1.HelmReleaseProxyKind {
 		return a.forRelease(cause)
 	}
-	switch found := stoppingCluster.FindStringSubmatch(cause.Condition.Message); {
-	case cause.Condition.Reason == helmv1.WaveStoppedReason && found != nil:
+	switch awaited := whyAwaited(cause); {
+	case cause.Condition.Reason == helmv1.WaveStoppedReason && awaited != nil:
 		return []Suggestion{
-			advice("find the cause on the Cluster that stops the others:"), run("slipway why cluster/%s%s", found[1], namespace),
+			advice("find the cause on the Cluster that stops the others:"), awaited[0],
 			advice("a corrected or earlier version goes to that Cluster first:"), a.edit(cause.Object),
 		}
+	case cause.Condition.Reason == helmv1.WaveStoppedReason:
+		return a.forStoppedWave(cause)
 	case cause.Condition.Reason == helmv1.ContentUnavailableReason:
 		return a.forMissingReference(cause)
 	case cause.Condition.Reason == helmv1.ChartVersionUnknownReason:

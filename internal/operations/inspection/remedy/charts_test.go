@@ -21,14 +21,16 @@ const chartObjects = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, meta
   status: {conditions: [{type: Available, status: %q, message: its own problem}]}}
 ---
 {apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy, metadata: {namespace: team, name: db}, spec: {clusterSelector: {}},
-  status: {conditions: [{type: Ready, status: "False", reason: WaveStopped, message: "1 Cluster waits, because the release on Cluster a has failed"}]}}
+  status: {conditions: [{type: Ready, status: "False", reason: WaveStopped, message: 1 Cluster waits},
+    {type: helmchartproxy.slipway.dev/Blocked.Cluster.a, status: "True", reason: WaveStopped}]}}
 ---
 {apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy, metadata: {namespace: team, name: other},
   spec: {clusterSelector: {matchLabels: {a: b}}}, status: {conditions: [{type: Ready, status: "False", reason: WaveStopped}]}}
 ---
-{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmReleaseProxy, status: {conditions: [{type: Ready, status: "False", reason: %s, message: of Helm}]},
+{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmReleaseProxy, status: {conditions: [{type: Ready, status: "False", reason: %[2]s, message: of Helm},
+    {type: helmreleaseproxy.slipway.dev/%[4]s, status: "True", reason: %[2]s, message: of Helm}]},
   metadata: {namespace: team, name: db-a, resourceVersion: "7",
-    labels: {cluster.x-k8s.io/cluster-name: a, helmreleaseproxy.addons.cluster.x-k8s.io/helmchartproxy-name: db}, %s}}`
+    labels: {cluster.x-k8s.io/cluster-name: a, helmreleaseproxy.addons.cluster.x-k8s.io/helmchartproxy-name: db}, %[3]s}}`
 
 func TestCharts(t *testing.T) {
 	const failed, installed = "HelmInstallOrUpgradeFailed", "annotations: {helmreleaseproxy.addons.cluster.x-k8s.io/release-successfully-installed: ''}"
@@ -41,9 +43,10 @@ func TestCharts(t *testing.T) {
 		{"True", "HelmReleasePending", "", "of Helm", "get pods", false, 1},
 		{"True", "HelmReleaseDeletionFailed", "deletionTimestamp: '2026-01-01T00:00:00Z'", "of Helm", "keep-release=true", true, 1},
 		{"False", failed, "", "of Helm", "kubectl edit helmchartproxy db -n team", true, 1},
-		{"False", failed, installed, "its own problem", "describe cluster", false, 2},
+		{"False", failed, installed, "its own problem", "describe cluster", true, 2},
 	} {
-		content, invalid := manifest.Read(fmt.Appendf(nil, chartObjects, test.available, test.reason, test.metadata))
+		state := map[bool]string{true: "Waiting", false: "Blocked"}[test.reason == "HelmReleasePending"]
+		content, invalid := manifest.Read(fmt.Appendf(nil, chartObjects, test.available, test.reason, test.metadata, state))
 		var objects []*unstructured.Unstructured
 		for _, object := range content.Objects {
 			objects = append(objects, object.Unstructured)

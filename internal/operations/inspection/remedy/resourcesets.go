@@ -7,7 +7,6 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
 
@@ -19,10 +18,8 @@ func (a Advisor) forResourceSet(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("the type of a Secret cannot change; create it again with the type " + string(addonsv1.ClusterResourceSetSecretType))}
 	}
 	steps := []Suggestion{advice("correct or create the resource that the root cause names:")}
-	for _, resource := range clustertree.References(cause.Object) {
-		if strings.Contains(cause.Condition.Message, "/"+resource.Name+":") {
-			steps = append(steps, run("kubectl edit %s %s%s", strings.ToLower(resource.Kind.Kind), resource.Name, operations.NamespaceFlag(cause.GetNamespace())))
-		}
+	if resource := cause.Outcome.Awaited; resource.Name != "" {
+		steps = append(steps, run("kubectl edit %s %s%s", strings.ToLower(resource.Kind), resource.Name, operations.NamespaceFlag(cause.GetNamespace())))
 	}
 	return append(steps, advice("or remove it from the set:"), a.edit(cause.Object))
 }

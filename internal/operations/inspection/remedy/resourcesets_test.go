@@ -25,7 +25,8 @@ func TestWorstSetIsTheCause(t *testing.T) {
 ---
 {apiVersion: addons.cluster.x-k8s.io/v1beta2, kind: ClusterResourceSet, metadata: {namespace: default, name: %[1]s},
   spec: {strategy: Reconcile, clusterSelector: {matchLabels: {a: b}}, resources: [{kind: ConfigMap, name: %[1]s}]},
-  status: {conditions: [{type: ResourcesApplied, status: "False", reason: %[2]s, message: "ConfigMap default/%[1]s: the mistake"}]}}`
+  status: {conditions: [{type: ResourcesApplied, status: "False", reason: %[2]s, message: "ConfigMap default/%[1]s: the mistake"},
+    {type: clusterresourceset.slipway.dev/Blocked.ConfigMap.%[1]s, status: "True", reason: NotApplied}]}}`
 	for _, test := range []struct {
 		reason, note string
 		applied      bool

@@ -5,7 +5,6 @@ package remedy
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
@@ -35,7 +34,7 @@ func (a Advisor) windowNotes(start clustertree.Object, e Explanation) (notes []s
 	if start.Kind != clusterv1.ClusterKind {
 		return notes
 	}
-	if !strings.Contains(e.RootCause, a.Tree.Window.Message) {
+	if last := len(e.Chain) - 1; a.Tree.Window.Message != "" && (last < 0 || !windows.IsHold(e.Chain[last].Condition.Reason)) {
 		notes = append(notes, "Maintenance: "+a.Tree.Window.Message+".")
 	}
 	for _, policy := range a.Tree.Policies {

@@ -3,8 +3,9 @@
 package move
 
 import (
-	"fmt"
-	"strings"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
@@ -15,7 +16,7 @@ import (
 func otherChartSetting(a, b *object) string {
 	// Without the record, the target would continue waves that a deleted Cluster has stopped.
 	open := a.GetAnnotations()[waves.RecordAnnotation]
-	if open != b.GetAnnotations()[waves.RecordAnnotation] && open != "" && strings.Contains(fmt.Sprint(a.Object["status"]), waves.StoppedReason) {
+	if open != b.GetAnnotations()[waves.RecordAnnotation] && open != "" && hasStoppedWave(a) {
 		return waves.RecordAnnotation
 	}
 	for _, name := range []string{
@@ -26,6 +27,17 @@ func otherChartSetting(a, b *object) string {
 		}
 	}
 	return ""
+}
+
+// hasStoppedWave also reads the pending patches of a policy, whose condition has only the reason of the first.
+func hasStoppedWave(o *object) bool {
+	return slices.ContainsFunc([]string{"conditions", "patches"}, func(field string) bool {
+		list, _, _ := unstructured.NestedSlice(o.Object, "status", field)
+		return slices.ContainsFunc(list, func(item any) bool {
+			entry, _ := item.(map[string]any)
+			return entry["reason"] == waves.StoppedReason
+		})
+	})
 }
 
 func isChangingChart(o *object) bool {
