@@ -3,6 +3,8 @@
 package authorityrotation
 
 import (
+	"fmt"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -36,7 +38,10 @@ func status(s Snapshot, progress authorities.Progress, outcome plan.Outcome) Sta
 }
 
 func rotatingCondition(s Snapshot, progress authorities.Progress, outcome plan.Outcome) metav1.Condition {
-	reason, message := windows.ReasonOr(outcome.Reason, clusterv1.RotatingAuthoritiesReason), progress.Heading()
+	reason, message := windows.ReasonOr(outcome.Reason, clusterv1.RotatingAuthoritiesReason), "Not started"
+	if progress.Step > 0 {
+		message = fmt.Sprintf("Step %d of %d (%s)", progress.Step, len(authorities.Steps()), progress.Current().Title)
+	}
 	switch {
 	case outcome.Kind == plan.Blocked:
 		reason, message = outcome.Reason, message+": "+outcome.Message

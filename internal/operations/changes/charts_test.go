@@ -44,7 +44,9 @@ func TestAwaitCharts(t *testing.T) {
 		{`contentDigest: ""`, "contentDigest: old", "waiting for Cluster a", false},
 		{"clusterSelector: {}", "clusterSelector: {matchLabels: {a: b}}", "waiting for Cluster a", false},
 		{`"True", reason: Deployed`, `"False", reason: HelmInstallOrUpgradeFailed, message: refused`, "Cluster a fails: refused", true},
-		{`"True", reason: Ready`, `"False", reason: ChartVersionUnknown, message: not found`, "not found; see: slipway why helmchartproxy/db", true},
+		{`"True", reason: Ready`, `"False", reason: ChartVersionUnknown, message: asking`, "asking", false},
+		{`"True", reason: Ready`, `"False", reason: ChartVersionUnknown, message: not found}, {type: helmchartproxy.slipway.dev/Blocked, status: "True"`,
+			"not found; see: slipway why helmchartproxy/db", true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			scheme := runtime.NewScheme()

@@ -53,14 +53,6 @@ type Progress struct {
 // Valid checks the step.
 func (p Progress) Valid() bool { return p.Step >= 0 && p.Step <= len(Steps()) }
 
-// Heading names the step for people.
-func (p Progress) Heading() string {
-	if p.Step == 0 {
-		return "Not started"
-	}
-	return fmt.Sprintf("Step %d of %d (%s)", p.Step, len(Steps()), p.Current().Title)
-}
-
 // Begun is the fact of a Cluster from the first step of a rotation until its end. It outlasts the removal of the annotations.
 const Begun facts.Name = "RotationBegun"
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -35,8 +35,10 @@ func ManualTasks(tree clustertree.Tree) []string {
 func Steps(cluster *clusterv1.Cluster, request string) []diagnosis.Step {
 	progress, _ := authorities.ProgressOf(cluster) // the condition reports the error
 	detail := "no controller has started the rotation yet"
-	if condition := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); condition != nil {
-		detail = strings.TrimPrefix(strings.TrimPrefix(condition.Message, progress.Heading()), ": ") // the title names the step already
+	if held := outcomes.Of(cluster.Status.Conditions, "authorityrotation"); held != nil {
+		detail = held.Message // unlike the condition, it does not repeat the title
+	} else if condition := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); condition != nil {
+		detail = condition.Message
 	}
 	var list []diagnosis.Step
 	for i, one := range authorities.Steps() {
