@@ -324,6 +324,10 @@ spec:
                 items:
                   description: Finding is a problem of a host.
                   properties:
+                    cause:
+                      description: 'cause distinguishes some findings of a check for
+                        programs: JumpHostFails, NoRoute or RulesNotWritten.'
+                      type: string
                     check:
                       description: check is the check that found it.
                       type: string

@@ -54,6 +54,9 @@ func (r *reconciler) publishOutcome(state *objectState, decided *decision, now t
 	if !hasConditions {
 		return
 	}
+	if o := decided.outcome; o.Fact != "" {
+		addCondition(decided.status, conditions.Update(current, decided.object.GetGeneration(), now, o.Fact.Condition(o.Awaited, ""))[0])
+	}
 	shown, next := outcomes.Of(current, r.name), r.outcomeOf(state, decided)
 	same := shown != nil && next != nil && shown.Type == next.Type && shown.Reason == next.Reason
 	state.heldUp.follow(next, now)

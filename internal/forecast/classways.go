@@ -46,7 +46,7 @@ func (s *Simulator) chooseWay(ctx context.Context, effect *ClusterEffect, before
 	case chosen.Pending != "":
 		effect.Refused = "the way of " + way.Object + " is unknown: " + chosen.Pending
 	case chosen.Obstacle != "" && strategy == inplace.Only:
-		effect.Refused = inplace.NotPossibleMessage(way.Object + " would have to be replaced: " + chosen.Obstacle)
+		effect.Refused = inplace.NotPossible(way.Object + " would have to be replaced: " + chosen.Obstacle).Outcome.Message
 	case chosen.Obstacle != "":
 		way.Cause = chosen.Obstacle
 		effect.Ways = append(effect.Ways, way.described())

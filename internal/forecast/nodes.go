@@ -5,7 +5,6 @@ package forecast
 import (
 	"cmp"
 	"context"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -31,9 +30,9 @@ type Nodes struct{}
 // Progress returns the result of the Machine's step.
 func (Nodes) Progress(_ context.Context, machine *clusterv1.Machine, _ string) (inplace.Progress, error) {
 	record := inplace.RecordOf(machine)
-	switch problem, back := strings.CutPrefix(record.Detail, "rolling back: "); {
-	case back || record.Step == inplace.RollingBack:
-		return inplace.Progress{State: inplace.NodeRolledBack, Problem: problem}, nil
+	switch {
+	case record.Reverting || record.Step == inplace.RollingBack:
+		return inplace.Progress{State: inplace.NodeRolledBack, Problem: record.Detail}, nil
 	case record.Step == inplace.Preparing:
 		return inplace.Progress{State: inplace.NodePrepared}, nil
 	}

@@ -60,7 +60,7 @@ func (s *Simulator) upgradeWith(t *testing.T, version string, strategy inplace.S
 				if diagnosis.AllDone(phase.Steps(tree)) {
 					return nil
 				}
-				problems, before := phase.Problems(tree), stopped
+				problems, before := diagnosis.WithoutOutdated(tree, phase.Problems(tree), nil), stopped
 				if stopped = len(problems) > 0 && problems[0].NeedsAction; stopped && before {
 					return errors.New(diagnosis.ProblemDetails(problems[0]))
 				}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -104,14 +106,27 @@ func (l *wayLog) add(key string, way Way) {
 	l.seen[key], l.list = true, append(l.list, way.described())
 }
 
-// newMachinePrefix precedes the obstacle in the condition UpToDate.
-var newMachinePrefix = strings.TrimSuffix(route.Route{Obstacle: "."}.Way(), ".")
+// obstacle explains why an outdated Machine is not updated in place; empty if its owner has not considered that.
+func (s *Simulator) obstacle(machine *clusterv1.Machine) string {
+	if refused := conditions.Find(machine.Status.Conditions, route.Refused.Condition(facts.Subject{}, "").Type); refused != nil {
+		return refused.Message
+	}
+	owner := metav1.GetControllerOfNoCopy(machine)
+	if owner == nil || owner.Kind != clusterv1.MachineSetKind {
+		return ""
+	}
+	set := &clusterv1.MachineSet{}
+	if s.Store.Get(context.Background(), client.ObjectKey{Namespace: machine.Namespace, Name: owner.Name}, set) != nil {
+		return ""
+	}
+	return inplace.RolloutOf(set).Cause
+}
 
 // followUpdate notes the way of a Machine, and does the work of its node.
 func (s *Simulator) followUpdate(machine *clusterv1.Machine) error {
 	// Before the deletion, the condition may be about an earlier spec, or the strategy may forbid a successor.
-	if outdated := conditions.Find(machine.Status.Conditions, clusterv1.UpToDateCondition); outdated != nil && machine.DeletionTimestamp != nil {
-		if _, cause, found := strings.Cut(outdated.Message, newMachinePrefix); found && !s.ways.seen[string(machine.UID)] {
+	if conditions.HasStatus(machine.Status.Conditions, clusterv1.UpToDateCondition, metav1.ConditionFalse) && machine.DeletionTimestamp != nil {
+		if cause := s.obstacle(machine); cause != "" && !s.ways.seen[string(machine.UID)] {
 			s.ways.add(string(machine.UID), Way{Object: displayName(clusterv1.MachineKind, client.ObjectKeyFromObject(machine)), Cause: cause})
 		}
 	}

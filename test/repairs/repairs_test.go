@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/test/eventually"
 )
@@ -105,8 +104,8 @@ func TestOtherPartsAndRefusals(t *testing.T) {
 
 	b.servers[1].zeroDatabase()
 	b.servers[2].zeroDatabase()
-	b.until(b.servers[1], healing.NoMajority)
-	expect(t, b.command(s, true, time.Minute), healing.NoMajority)
+	b.until(b.servers[1], "the other members are no healthy majority")
+	expect(t, b.command(s, true, time.Minute), "the other members are no healthy majority")
 	if !s.runs() || len(b.servers[1].Glob(data+".before*"))+len(b.servers[2].Glob(data+".before*")) > 0 {
 		t.Error("a member was changed without a majority")
 	}

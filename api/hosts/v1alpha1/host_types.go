@@ -303,11 +303,27 @@ type Disk struct {
 	Size resource.Quantity `json:"size"`
 }
 
+// FindingCause is a case of a check.
+type FindingCause string
+
+const (
+	// CauseJumpHostFails proves nothing about the host itself.
+	CauseJumpHostFails FindingCause = "JumpHostFails"
+	// CauseNoRoute is a fault that can be on either of two hosts.
+	CauseNoRoute FindingCause = "NoRoute"
+	// CauseRulesNotWritten means that the firewall refuses the rules for the cluster.
+	CauseRulesNotWritten FindingCause = "RulesNotWritten"
+)
+
 // Finding is a problem of a host.
 type Finding struct {
 	// check is the check that found it.
 	// +required
 	Check Check `json:"check"`
+
+	// cause distinguishes some findings of a check for programs: JumpHostFails, NoRoute or RulesNotWritten.
+	// +optional
+	Cause FindingCause `json:"cause,omitempty"`
 
 	// severity is Error or Warning.
 	// +required

@@ -92,7 +92,8 @@ func replaceMachines(s Snapshot) plan.Decision {
 	case len(actions) > 0:
 		return plan.Act("ReplacingMachines", message, actions...)
 	case slices.ContainsFunc(markedMachines(s), volumes.Pinned):
-		return block(s, volumes.Message(volumes.MoveData, volumes.OnlyPinned(markedMachines(s))...))
+		pinned := volumes.OnlyPinned(markedMachines(s))
+		return block(s, volumes.Message(volumes.MoveData, pinned...)).For(clusterv1.MachineKind, volumes.FirstHeld(pinned...)).With(volumes.AwaitsConsent)
 	case len(automatic) == 0:
 		return block(s, message)
 	case s.Gate.Closed && !slices.ContainsFunc(markedMachines(s), machines.Deleting):

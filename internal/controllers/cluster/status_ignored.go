@@ -18,26 +18,18 @@ import (
 // returns no condition if there are none.
 func fieldsIgnoredCondition(s state) []metav1.Condition {
 	examples := map[string]string{}
-	collect := func(owner, name string, spec *clusterv1.MachineSpec, all []metav1.Condition) {
-		for _, condition := range all {
-			sentence, found := machines.IgnoredFields(condition)
-			if !found {
-				continue
-			}
-			part := spec.InfrastructureRef.Kind
-			if condition.Type == clusterv1.BootstrapConfigReadyCondition {
-				part = spec.Bootstrap.ConfigRef.Kind
-			}
+	collect := func(owner, name string, all []metav1.Condition) {
+		for part, sentence := range machines.IgnoredFields(all) {
 			if example := part + " of " + owner + " " + name; examples[sentence] == "" || example < examples[sentence] {
 				examples[sentence] = example
 			}
 		}
 	}
 	for _, machine := range s.Machines {
-		collect(machineKind.Kind, machine.Name, &machine.Spec, machine.Status.Conditions)
+		collect(machineKind.Kind, machine.Name, machine.Status.Conditions)
 	}
 	for _, pool := range s.Pools {
-		collect(poolKind.Kind, pool.Name, &pool.Spec.Template.Spec, pool.Status.Conditions)
+		collect(poolKind.Kind, pool.Name, pool.Status.Conditions)
 	}
 	var lines []string
 	if _, message := fixedProblem(s); message != "" {

@@ -7,10 +7,14 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
 )
 
 // MachineDeployments may have been stored before replicas had a maximum.
@@ -26,8 +30,11 @@ func TestDesiredReplicasDoNotOverflow(t *testing.T) {
 func TestFieldsWithoutEffectReachTheCluster(t *testing.T) {
 	machine := func(name, ignored string) *clusterv1.Machine {
 		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Name: name}}
-		machine.Spec.InfrastructureRef.Kind = "DockerMachine"
-		machine.Status.Conditions = []metav1.Condition{machines.WithIgnoredFields(conditions.True(clusterv1.InfrastructureReadyCondition, "Ready", "a provider's words"), ignored)}
+		provider := &infrav1.DockerMachine{TypeMeta: metav1.TypeMeta{Kind: "DockerMachine"}, ObjectMeta: machine.ObjectMeta}
+		provider.Status.Conditions = machines.WithIgnoredFields(conditions.True(clusterv1.ReadyCondition, "Ready", "Ignored: a provider's words"), ignored)
+		content, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(provider)
+		object := &contract.Object{Unstructured: &unstructured.Unstructured{Object: content}, Contract: contract.V1Beta2}
+		machine.Status.Conditions = machines.RepeatIgnoredFields(object)
 		return machine
 	}
 	reported := func(s Snapshot) *metav1.Condition {

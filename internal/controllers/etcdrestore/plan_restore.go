@@ -222,7 +222,8 @@ func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
 		return new(act("giving up the disks of lost Machines", consents...))
 	}
 	if held := volumes.Message(volumes.CopyData, list...); held != "" {
-		return new(plan.Block(clusterv1.RestoreBlockedReason, held).RecheckAt(s.Now.Add(recheckSoon)))
+		return new(plan.Block(clusterv1.RestoreBlockedReason, held).For(clusterv1.MachineKind, volumes.FirstHeld(list...)).With(volumes.AwaitsConsent).
+			RecheckAt(s.Now.Add(recheckSoon)))
 	}
 	var actions []plan.Action
 	for _, machine := range list {

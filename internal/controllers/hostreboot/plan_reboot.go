@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/drains"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -30,7 +31,7 @@ func reboot(s state, m member) plan.Decision {
 		return drainIfAdmitted(s, m)
 	case record.Step == hostcare.Draining && m.age > drainTimeout+time.Duration(ptr.Deref(m.Spec.Deletion.NodeDrainTimeoutSeconds, 0))*time.Second:
 		record = record.At(hostcare.Waiting, s.Now)
-		record.Detail = fmt.Sprintf("its drain is repeated after %s: %s", record.Since.Add(drainPause).Format(time.RFC3339), drains.WithoutOffer(m.record.Detail))
+		record.Detail = fmt.Sprintf("its drain is repeated after %s: %s", record.Since.Add(drainPause).Format(time.RFC3339), drainObstacle(m))
 		return m.write(record, "its drain takes too long, so other hosts reboot first")
 	case record.Step == hostcare.Drained:
 		return patch(s, m)
@@ -48,6 +49,14 @@ func reboot(s state, m member) plan.Decision {
 		return retry(s, m)
 	}
 	return m.wait()
+}
+
+// drainObstacle has no offer to stop a Pod, which would only return without the cordon.
+func drainObstacle(m member) string {
+	if pod, offered := drains.Offered(outcomes.In(m.Status.Conditions)); offered {
+		return "a PodDisruptionBudget does not allow the eviction of " + pod.String()
+	}
+	return m.record.Detail
 }
 
 // isAtWork reports whether a host may be patching or rebooting, which a cancellation does not interrupt.

@@ -101,7 +101,11 @@ func waitFor(s state, m member, cause string) plan.Decision {
 	if run.Waiting != s.run.Waiting {
 		return s.writeRun(run, inplace.DetailReason)
 	}
-	return plan.Wait(hostcare.RebootingReason, cmp.Or(run.Waiting, m.record.Message(m)))
+	decided := plan.Wait(hostcare.RebootingReason, cmp.Or(run.Waiting, m.record.Message(m)))
+	if s.Closed != "" || slices.ContainsFunc(s.all, func(other member) bool { return other.record.Maintenance }) {
+		return decided.AsPlanned()
+	}
+	return decided
 }
 
 func rebootObstacle(s state, m member) string {

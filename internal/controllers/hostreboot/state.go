@@ -84,7 +84,7 @@ func (m member) frozen() string {
 	return ""
 }
 
-func (m member) wait() plan.Decision { return plan.Wait(m.record.Reason(), m.record.Message(m)) }
+func (m member) wait() plan.Decision { return m.record.Wait(m) }
 
 func (m member) write(record hostcare.Record, reason string) plan.Decision {
 	return plan.Act(record.Reason(), "", hostcare.Write(m, record, reason))

@@ -30,12 +30,11 @@ func status(s Snapshot, outcome plan.Outcome) bootstrapv1.KubeadmConfigStatus {
 		conditions.Part{Type: bootstrapv1.CertificatesAvailableCondition, Condition: &certificates},
 		conditions.Part{Type: bootstrapv1.DataSecretAvailableCondition, Condition: &data},
 	)
-	result.Conditions = conditions.Update(s.Config.Status.Conditions, s.Config.Generation, s.Now,
-		machines.WithIgnoredFields(ready, data.Message),
+	result.Conditions = conditions.Update(s.Config.Status.Conditions, s.Config.Generation, s.Now, append(machines.WithIgnoredFields(ready, data.Message),
 		certificates,
 		data,
 		lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.Config)),
-	)
+	)...)
 	return result
 }
 

@@ -15,7 +15,9 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/workerless"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -54,6 +56,11 @@ func machineConditions(s *state, machine *machineState) []metav1.Condition {
 		upToDate = conditions.False(clusterv1.UpToDateCondition, clusterv1.NotUpToDateReason, strings.Join(machine.outdated, ", "))
 	}
 	wanted := []metav1.Condition{upToDate}
+	if way := machine.route; way != nil && way.Pending == "" && way.Obstacle != "" {
+		refused := route.Refused.Condition(facts.Subject{}, "")
+		refused.Message = way.Obstacle
+		wanted = append(wanted, refused)
+	}
 	for _, condition := range append(slices.Clip(machine.components), nodeLabelsAndTaintsCondition(s, machine)) {
 		if machine.deleting {
 			condition = conditions.Unknown(condition.Type, clusterv1.DeletingReason, "the Machine is being deleted")

@@ -15,19 +15,23 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
 )
 
 // remediationRefusal explains why a failed Machine is not replaced, or not yet.
-type remediationRefusal struct{ reason, message string }
+type remediationRefusal struct {
+	reason, message string
+	fact            facts.Name
+}
 
 func deferRemediation(format string, values ...any) *remediationRefusal {
-	return &remediationRefusal{clusterv1.RemediationDeferredReason, fmt.Sprintf(format, values...)}
+	return &remediationRefusal{reason: clusterv1.RemediationDeferredReason, message: fmt.Sprintf(format, values...)}
 }
 
 func cannotRemediate(format string, values ...any) *remediationRefusal {
-	return &remediationRefusal{clusterv1.CannotBeRemediatedReason, fmt.Sprintf(format, values...)}
+	return &remediationRefusal{reason: clusterv1.CannotBeRemediatedReason, message: fmt.Sprintf(format, values...)}
 }
 
 // remediationCheck returns nil when it has no objection to the replacement of a Machine.
@@ -156,7 +160,7 @@ func checkOtherHealthy(s *state, machine *machineState) *remediationRefusal {
 // checkReplaceable is last, because its refusal reserves a spare Host. A surplus Machine needs no successor.
 func checkReplaceable(s *state, machine *machineState) *remediationRefusal {
 	if message, waits := repair.Waits(machine.Machine); waits && len(s.active) <= s.replicas {
-		return &remediationRefusal{repair.WaitingReason, message}
+		return &remediationRefusal{reason: repair.WaitingReason, message: message}
 	}
 	return nil
 }
@@ -247,7 +251,7 @@ func replaceFailed(s *state, machine *machineState) plan.Decision {
 func explainRefusal(s *state, decided remediationDecision) plan.Decision {
 	message := fmt.Sprintf("Machine %s failed its health check (%s) and is not replaced: %s", decided.machine.Name, healthCheckMessage(decided.machine), decided.refusal.message)
 	if decided.refusal.reason == clusterv1.CannotBeRemediatedReason {
-		return plan.Block(decided.refusal.reason, message)
+		return plan.Block(decided.refusal.reason, message).For(machineKind.Kind, decided.machine.Name).With(decided.refusal.fact)
 	}
 	return plan.Wait(decided.refusal.reason, message).RecheckAt(retryNotBefore(s, decided.machine))
 }

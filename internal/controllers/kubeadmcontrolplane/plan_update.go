@@ -148,7 +148,7 @@ func refuseUpdate(s *state, machine *machineState) *plan.Decision {
 	case way.Pending != "":
 		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, "Machine "+machine.Name+": "+way.Pending).RecheckAt(s.Now.Add(hooks.HandlersRecheck)))
 	case way.Obstacle != "":
-		return new(plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("Machine "+machine.Name+" would have to be replaced: "+way.Obstacle)))
+		return new(inplace.NotPossible("Machine " + machine.Name + " would have to be replaced: " + way.Obstacle))
 	case machine.givenUp:
 		return waitFor(s, "Machine %s is replaced, because its update failed", machine.Name)
 	case way.HasFailed():

@@ -50,7 +50,7 @@ func volumeAdvice(s *state, machine *machineState) volumes.Advice {
 
 func checkVolumes(_ *state, machine *machineState) *remediationRefusal {
 	if message := volumes.Message(volumes.RepairHost, machine.Machine); message != "" {
-		return cannotRemediate("%s", message)
+		return &remediationRefusal{reason: clusterv1.CannotBeRemediatedReason, message: message, fact: volumes.AwaitsConsent}
 	}
 	return nil
 }

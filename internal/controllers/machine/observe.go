@@ -36,6 +36,8 @@ type Snapshot struct {
 	// Node is found by the Machine's provider ID, or by name if a deleted infrastructure object took the ID
 	// with it. It is nil without an error if it does not exist or no provider ID is known yet.
 	Node plan.Known[*corev1.Node]
+	// SeveralNodes is true if Node is unknown because more than one has the Machine's provider ID.
+	SeveralNodes bool
 	// Start is nil unless a Node that is or may be the Machine's lacks a cloud controller or a Pod network.
 	Start *nodestart.Start
 	// Connection is the state of the connection to the workload cluster.

@@ -45,7 +45,7 @@ func observeNode(ctx context.Context, reader engine.Reader, snapshot *Snapshot) 
 	if byName {
 		snapshot.Node = nodeByName(ctx, reader, nodes, snapshot.Machine)
 	} else {
-		snapshot.Node = nodeByProviderID(ctx, reader, nodes, id)
+		snapshot.Node, snapshot.SeveralNodes = nodeByProviderID(ctx, reader, nodes, id)
 		snapshot.Start = observeStart(ctx, nodes, *snapshot)
 	}
 	drainsAfterRestore := wasRestored(snapshot.Cluster) && (machines.Deleting(snapshot.Machine) || drainsForUpdate(snapshot.Machine))
@@ -83,19 +83,19 @@ func liveNode(ctx context.Context, workloads engine.Workloads, s Snapshot, id st
 	return node, nil
 }
 
-func nodeByProviderID(ctx context.Context, reader engine.Reader, nodes client.Reader, id string) plan.Known[*corev1.Node] {
+func nodeByProviderID(ctx context.Context, reader engine.Reader, nodes client.Reader, id string) (_ plan.Known[*corev1.Node], several bool) {
 	list := &corev1.NodeList{}
 	if err := nodes.List(ctx, list, client.MatchingFields{"spec.providerID": id}); err != nil {
-		return plan.Unknown[*corev1.Node](fmt.Errorf("list Nodes: %w", err), reader.Now())
+		return plan.Unknown[*corev1.Node](fmt.Errorf("list Nodes: %w", err), reader.Now()), false
 	}
 	switch len(list.Items) {
 	case 0:
-		return plan.KnownValue[*corev1.Node](nil, reader.Now())
+		return plan.KnownValue[*corev1.Node](nil, reader.Now()), false
 	case 1:
-		return plan.KnownValue(&list.Items[0], reader.Now())
+		return plan.KnownValue(&list.Items[0], reader.Now()), false
 	default:
 		return plan.Unknown[*corev1.Node](fmt.Errorf("Nodes %s and %s both have spec.providerID %s; delete the one that does not belong to this Machine",
-			list.Items[0].Name, list.Items[1].Name, id), reader.Now())
+			list.Items[0].Name, list.Items[1].Name, id), reader.Now()), true
 	}
 }
 

@@ -247,16 +247,21 @@ func progress(s state, shown clusterv1.MachineStatus) plan.Decision {
 		return conditions.HasStatus(shown.Conditions, conditionType, metav1.ConditionTrue)
 	}
 	switch {
+	case s.update.Ended() && metav1.GetControllerOfNoCopy(s.Machine) != nil:
+		// Only its owner knows whether a user must act: it may replace the Machine, or have a corrected spec.
+		return plan.Wait(clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine)).AsPlanned()
 	case s.update.Ended():
 		return plan.Block(clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
 	case s.update.Active():
 		return plan.Wait(clusterv1.InPlaceUpdatingReason, s.update.Message(s.Machine))
 	case s.care.OutOfService():
-		return plan.Wait(s.care.Reason(), s.care.Message(s.Machine))
+		return s.care.Wait(s.Machine)
+	case !s.Node.OK() && s.SeveralNodes:
+		return plan.Block(clusterv1.InspectionFailedReason, s.Node.Err).RecheckAt(s.Now.Add(recheckInterval))
 	case !s.Node.OK() && s.Connection.Connected:
 		// The cluster answers, but its response is unusable or this request failed. No event announces a
 		// change.
-		return plan.Block(clusterv1.InspectionFailedReason, s.Node.Err).RecheckAt(s.Now.Add(recheckInterval))
+		return plan.Wait(clusterv1.InspectionFailedReason, s.Node.Err).RecheckAt(s.Now.Add(recheckInterval))
 	case !ptr.Deref(shown.Initialization.BootstrapDataSecretCreated, false):
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, message(clusterv1.BootstrapConfigReadyCondition))
 	case !ptr.Deref(shown.Initialization.InfrastructureProvisioned, false):
@@ -268,7 +273,7 @@ func progress(s state, shown clusterv1.MachineStatus) plan.Decision {
 	case !is(clusterv1.ReadyCondition):
 		return plan.Wait(clusterv1.NotReadyReason, message(clusterv1.ReadyCondition))
 	case !is(clusterv1.AvailableCondition):
-		return plan.Wait(clusterv1.WaitingForMinReadySecondsReason, message(clusterv1.AvailableCondition))
+		return plan.Wait(clusterv1.WaitingForMinReadySecondsReason, message(clusterv1.AvailableCondition)).AsPlanned()
 	}
 	converged := plan.Converge("NodeHealthy")
 	converged.Outcome.Message = expiryProblem(s)

@@ -55,7 +55,8 @@ func waitForSuccessor(s state) (decided plan.Decision, done bool) {
 	if s.clusterDeleting || !drainIsAhead || !needsSuccessor {
 		return decided, true
 	}
-	return plan.Wait("WaitingForSuccessor", fmt.Sprintf("no other control-plane Machine serves yet: the Node is drained when one has joined, or when somebody removes the annotation %s and accepts the outage",
+	return plan.Wait(machines.WaitingForSuccessorReason, fmt.Sprintf(
+		"no other control-plane Machine serves yet: the Node is drained when one has joined, or when somebody removes the annotation %s and accepts the outage",
 		controlplanev1.PreTerminateHookCleanupAnnotation)).RecheckAt(nextRecheck(s, s.Machine.DeletionTimestamp.Time)), false
 }
 

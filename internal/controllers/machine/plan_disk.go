@@ -55,7 +55,8 @@ func waitForConsent(s state) (decided plan.Decision, done bool) {
 		return plan.Act(clusterv1.DeletingReason, "recording its local volumes", record), false
 	}
 	if volumes.Movable(s.Machine) {
-		return plan.Wait(volumes.MovingReason, "waiting for the move of "+volumes.Names(volumes.AtRisk(s.Machine))).RecheckAt(s.Now.Add(recheckInterval)), false
+		return plan.Wait(volumes.MovingReason, "waiting for the move of "+volumes.Names(volumes.AtRisk(s.Machine))).AsPlanned().
+			RecheckAt(s.Now.Add(recheckInterval)), false
 	}
 	if hold := volumes.Hold(volumes.MoveData, s.Machine); hold != nil {
 		return hold.RecheckAt(s.Now.Add(recheckInterval)), false

@@ -43,15 +43,15 @@ func drainNode(s state) (decided plan.Decision, done bool) {
 		return plan.Block(s.drain.reason, err.Error()).RecheckAt(s.drain.deadline), false
 	}
 	pods.spareLastDNS(s)
-	switch {
+	switch offered := podToStop(s, pods.blocked); {
 	case pods.remaining() == 0:
 		return decided, true
 	case len(pods.evict) > 0:
 		decided = plan.Act(s.drain.reason, pods.message(s), evictions(s, pods.evict)...)
-	case pods.needsAction():
-		decided = plan.Block(s.drain.reason, pods.message(s))
+	case pods.needsAction() && s.drain.deadline.IsZero(), drainsForCare(s) && offered.Name != "":
+		decided = plan.Block(s.drain.reason, pods.message(s)).ForSubject(offered)
 	default:
-		decided = plan.Wait(s.drain.reason, pods.message(s))
+		decided = plan.Wait(s.drain.reason, pods.message(s)).ForSubject(offered)
 	}
 	return recheckStep(s, s.drain, decided), false
 }

@@ -11,12 +11,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -51,18 +51,29 @@ func lostWithHost(s state, pod *corev1.Pod) bool {
 	}
 	reported := s.infrastructure.Conditions()
 	hostFailed := conditions.HasStatus(reported, hostsv1.HostHealthyCondition, metav1.ConditionFalse)
-	return machines.ReportsGone(conditions.Find(reported, clusterv1.ReadyCondition)) || volumes.Discarded(s.Machine) && (hostFailed || usesLocalVolume(s, pod))
+	return machines.Gone.Holds(reported) || volumes.Discarded(s.Machine) && (hostFailed || usesLocalVolume(s, pod))
 }
 
-// waysOn returns the choices of a user whose drain waits. It offers to stop one Pod at a time, because several may be replicas of each other.
-// It never offers the last Pod of this program, without which nothing would continue.
+// podToStop offers one Pod at a time, because several may be replicas of each other; the zero value for none. It never offers the last
+// Pod of this program, without which nothing would continue.
+func podToStop(s state, blocked []blockedPod) facts.Subject {
+	at := slices.IndexFunc(blocked, func(each blockedPod) bool {
+		return !each.cause.brief && each.cause.lasts(s) && !runsControllers(each.pod)
+	})
+	if at < 0 || !s.drain.deadline.IsZero() {
+		return facts.Subject{}
+	}
+	return facts.Subject{Kind: podKind.Kind, Namespace: blocked[at].pod.Namespace, Name: blocked[at].pod.Name}
+}
+
+// waysOn returns the choices of a user whose drain waits.
 func waysOn(s state, blocked []blockedPod, overdue bool) (ways []string) {
 	if !s.drain.deadline.IsZero() {
 		return []string{timeoutHint(s, s.drain)}
 	}
 	blocked = slices.DeleteFunc(slices.Clone(blocked), func(each blockedPod) bool { return each.cause.brief })
-	if at := slices.IndexFunc(blocked, func(each blockedPod) bool { return each.cause.lasts(s) && !runsControllers(each.pod) }); at >= 0 {
-		ways = append(ways, drains.Offer(clusterKey(s), types.NamespacedName{Namespace: blocked[at].pod.Namespace, Name: blocked[at].pod.Name}))
+	if pod := podToStop(s, blocked); pod.Name != "" {
+		ways = append(ways, drains.Offer(clusterKey(s), types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}))
 	}
 	switch {
 	case drainsForCare(s) && len(ways) > 0:

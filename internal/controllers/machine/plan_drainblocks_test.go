@@ -12,9 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
-	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -46,8 +45,9 @@ func TestCareKeepsTheBudget(t *testing.T) {
 		s.Machine.DeletionTimestamp, s.Drain.Value.Budgets[0].Status = nil, test.budget
 		s.Machine.Annotations[hostcare.RecordAnnotation] = records.Encode(hostcare.Record{Maintenance: true}.At(hostcare.Draining, s.Now.Add(-test.waited)))
 		decided, done := drainNode(newState(s))
-		pod, _ := drains.Offered(records.Short(decided.Outcome.Message))
-		if done || (pod.String() == "shop/db") != test.offers || (len(decided.Actions) > 0) != test.evicts {
+		blocks, shown := decided.Outcome.Kind == plan.Blocked, strings.Contains(records.Short(decided.Outcome.Message), "delete pod db -n shop --wait=false")
+		if done || (decided.Outcome.Awaited.String() == "Pod shop/db") != test.offers || blocks != test.offers || shown != test.offers ||
+			(len(decided.Actions) > 0) != test.evicts {
 			t.Errorf("%s: got %v, done %t", name, decided, done)
 		}
 	}
@@ -55,7 +55,8 @@ func TestCareKeepsTheBudget(t *testing.T) {
 
 func TestBudgetOfPodOnLostHost(t *testing.T) {
 	failed := map[string]any{"type": "HostHealthy", "status": "False", "reason": "ChecksFailed"}
-	gone := map[string]any{"type": "Ready", "status": "False", "reason": "NotReady", "message": "deleted" + machines.GoneClause}
+	gone := map[string]any{"type": "slipway.dev/MachineGone", "status": "True", "reason": "MachineGone"}
+	claimed := map[string]any{"type": "Ready", "status": "False", "reason": "NotReady", "message": "deleted, so the machine cannot return"}
 	for name, test := range map[string]struct {
 		claim, consent string
 		reported       []any
@@ -66,6 +67,7 @@ func TestBudgetOfPodOnLostHost(t *testing.T) {
 		"only the kubelet is silent": {"remote", "pv", nil, true, false},
 		"the host has failed too":    {"remote", "pv", []any{failed}, true, true},
 		"the host may be cut off":    {"remote", "", []any{failed}, true, false},
+		"a message is no proof":      {"remote", "", []any{claimed}, true, false},
 		"the provider has proof":     {"remote", "", []any{gone}, true, true},
 	} {
 		for _, deleted := range []*metav1.Time{nil, {Time: testTime.Add(time.Hour)}} {
@@ -87,7 +89,7 @@ func TestNoOfferToStopTheControllers(t *testing.T) {
 		s := blockedSnapshot("remote")
 		s.Drain.Value.Pods[0].Labels = map[string]string{"app": app}
 		decided, _ := drainNode(newState(s))
-		if _, got := drains.Offered(decided.Outcome.Message); got != want {
+		if got := decided.Outcome.Awaited.Name != ""; got != want {
 			t.Errorf("%s: got %s", app, decided.Outcome.Message)
 		}
 	}

@@ -4,6 +4,7 @@ package machine
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,9 +12,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -31,10 +34,20 @@ func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
 	if upToDate := upToDateCondition(s); upToDate != nil {
 		parts = append(parts, *upToDate)
 	}
-	parts = append(parts, readyCondition(s, parts))
-	parts = append(parts, startFacts(s)...)
+	parts = slices.Concat(parts, []metav1.Condition{readyCondition(s, parts)}, startFacts(s), machineFacts(s))
 	next := conditions.Update(observed, s.Machine.Generation, s.Now, parts...)
 	return append(next, conditions.Update(observed, s.Machine.Generation, s.Now, availableCondition(s, next))...)
+}
+
+func machineFacts(s state) []metav1.Condition {
+	list := machines.RepeatIgnoredFields(s.Bootstrap.Object, s.infrastructure)
+	if s.infrastructure != nil && machines.Gone.Holds(s.infrastructure.Conditions()) {
+		list = append(list, machines.Gone.Condition(facts.Subject{}, ""))
+	}
+	if !s.deleting && (s.update.Active() || s.update.Step == inplace.Failed) {
+		list = append(list, inplace.Unfinished.Condition(facts.Subject{}, ""))
+	}
+	return list
 }
 
 // upToDateCondition compares the Machine with its MachineDeployment. It stays unchanged during a deletion. For

@@ -11,7 +11,10 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // chooseInPlace makes the MachineSet with the nodes the new one, unless it has refused to update them. The usual rollout then scales it,
@@ -53,7 +56,7 @@ func (s state) setsWithNodes() []*machineSet {
 // delegate leaves the rollout to the MachineSet, and repeats its report. It returns nil for other rollouts.
 func delegate(s state) *plan.Decision {
 	if s.halfReplaced {
-		return new(plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the strategy was set after a rollout had replaced some Machines")))
+		return new(inplace.NotPossible("the strategy was set after a rollout had replaced some Machines"))
 	}
 	if s.newSet == nil {
 		return nil
@@ -74,7 +77,7 @@ func delegate(s state) *plan.Decision {
 	if reported := conditions.Find(s.newSet.Status.Conditions, clusterv1.MachinesUpToDateCondition); reported != nil {
 		switch reported.Reason {
 		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason, maintenancev1.NoWindowReason:
-			return new(plan.Block(reported.Reason, reported.Message))
+			return new(asBlockOf(s.newSet.MachineSet, plan.Block(reported.Reason, reported.Message)))
 		case clusterv1.InPlaceUpdatingReason, maintenancev1.WaitingForWindowReason, configv1.WaitingForSettingsReason:
 			decided := plan.Wait(reported.Reason, reported.Message)
 			decided.Outcome.Planned = s.rolloutPaused || reported.Reason != clusterv1.InPlaceUpdatingReason
@@ -82,4 +85,17 @@ func delegate(s state) *plan.Decision {
 		}
 	}
 	return new(plan.Wait(clusterv1.InPlaceUpdatingReason, "waiting for MachineSet "+s.newSet.Name))
+}
+
+// asBlockOf adds the awaited object and the fact of a MachineSet's outcome.
+func asBlockOf(set *clusterv1.MachineSet, decided plan.Decision) plan.Decision {
+	if block := outcomes.BlockIn(set.Status.Conditions); block != nil {
+		decided = decided.ForSubject(block.Awaited)
+	}
+	for _, fact := range []facts.Name{inplace.NeedsNewMachines, volumes.AwaitsConsent} {
+		if fact.Holds(set.Status.Conditions) {
+			return decided.With(fact)
+		}
+	}
+	return decided
 }

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
@@ -26,7 +27,7 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineDeploymentStatus {
 			counters.UpToDate--
 		}
 	}
-	return clusterv1.MachineDeploymentStatus{
+	shown := clusterv1.MachineDeploymentStatus{
 		Selector:           machines.SelectorText(s.Deployment.Spec.Selector, clusterv1.MachineDeploymentNameLabel, s.Deployment.Name),
 		Replicas:           &counters.Replicas,
 		ReadyReplicas:      &counters.Ready,
@@ -47,6 +48,11 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineDeploymentStatus {
 			lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.Deployment)),
 		),
 	}
+	if slices.ContainsFunc(s.Sets, func(set *clusterv1.MachineSet) bool { return machines.AwaitsUpgrade.Holds(set.Status.Conditions) }) {
+		fact := machines.AwaitsUpgrade.Condition(facts.Subject{}, "")
+		shown.Conditions = append(shown.Conditions, conditions.Update(s.Deployment.Status.Conditions, s.Deployment.Generation, s.Now, fact)...)
+	}
+	return shown
 }
 
 func phase(s state) clusterv1.MachineDeploymentPhase {

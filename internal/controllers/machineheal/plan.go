@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -47,7 +47,7 @@ func Plan(snapshot Snapshot) plan.Plan[Status] {
 	var marks, step []plan.Action
 	var recheck time.Time
 	for _, m := range s.Machines {
-		if mark := machines.ApplyCondition(m.Machine, s.conditionOf(m), s.Now, name, "parts", "the state of its parts has changed"); mark != nil {
+		if mark := machines.ApplyConditions(m.Machine, s.conditionsOf(m), s.Now, name, "parts", "the state of its parts has changed"); mark != nil {
 			marks = append(marks, mark)
 		}
 		if next := s.next(m); len(next) > 0 && (step == nil || slices.ContainsFunc(step, s.LastFailure.Of)) {
@@ -67,7 +67,19 @@ func Plan(snapshot Snapshot) plan.Plan[Status] {
 	if len(actions) > 0 {
 		return plan.New(plan.Act(healing.RepairingReason, "", actions...), Status{})
 	}
-	return plan.New(plan.Converge("NoStepDue").RecheckAt(recheck), Status{})
+	return plan.New(s.withoutStep().RecheckAt(recheck), Status{})
+}
+
+// withoutStep is Blocked for a repair that is held, unless a user has asked for another way.
+func (s state) withoutStep() plan.Decision {
+	for _, m := range s.Machines {
+		inOtherHands := metav1.HasAnnotation(m.ObjectMeta, clusterv1.RemediateMachineAnnotation) || hostcare.RecordOf(m).Step != "" ||
+			m.Host != nil && metav1.HasAnnotation(m.Host.ObjectMeta, hostsv1.MaintenanceAnnotation)
+		if list := s.conditionsOf(m); healing.Held.Holds(list) && !inOtherHands {
+			return plan.Block(list[0].Reason, "Machine "+m.Name+": "+list[0].Message).For(machineKind.Kind, m.Name)
+		}
+	}
+	return plan.Converge("NoStepDue")
 }
 
 func (s state) nextPoll(m Machine) time.Time {
@@ -164,7 +176,7 @@ func (s state) wasRemovedByRebuild(m Machine) bool {
 
 // renewsAll reports whether a user's request for one control plane extends to another, once: etcd has no quorum with a single renewed member.
 func renewsAll(requested, other healing.Record) bool {
-	return requested.Active() && requested.ByUser && strings.HasPrefix(requested.Cause, healing.Expired) && other.ID < requested.ID
+	return requested.Active() && requested.ByUser && requested.Renews && other.ID < requested.ID
 }
 
 func (s state) answerRequest(m Machine) []plan.Action {
@@ -186,7 +198,7 @@ func (s state) answerRequest(m Machine) []plan.Action {
 }
 
 func (s state) beginStart(m Machine, record healing.Record, found finding) []plan.Action {
-	record.Started, record.Cause = true, found.message
+	record.Started, record.Cause, record.Renews = true, found.message, found.reason == healing.ExpiredReason
 	return write(m, record.At(healing.Starting, s.Now))
 }
 

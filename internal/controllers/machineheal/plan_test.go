@@ -65,10 +65,10 @@ func TestFirstAction(t *testing.T) {
 			s.Machines[0].Report.Etcd = healing.Member{PeerURL: "m0", Room: 1 << 30, ID: 7, ClusterID: 7, Members: []etcd.Member{{ID: 7}}}
 		}, "a cluster of its own; " + begins},
 		"of three":          {3, nothing, begins},
-		"single":            {1, nothing, healing.NoMajority},
-		"of two":            {2, nothing, healing.NoMajority},
+		"single":            {1, nothing, "no healthy majority"},
+		"of two":            {2, nothing, "no healthy majority"},
 		"two of five":       {5, func(s Snapshot) { corrupt(s.Machines[1]) }, begins},
-		"silent of three":   {3, silent, healing.NoMajority},
+		"silent of three":   {3, silent, "no healthy majority"},
 		"silent of five":    {5, silent, "m1 (2) has to be healthy first"},
 		"no evidence":       {3, func(s Snapshot) { s.Machines[0].Report.Etcd.Damage = "" }, "NoStepDue"},
 		"joining":           {3, func(s Snapshot) { s.Machines[0].Status.Conditions[0].Status = "False" }, "NoStepDue"},
@@ -76,12 +76,12 @@ func TestFirstAction(t *testing.T) {
 		"no room":           {3, func(s Snapshot) { s.Machines[0].Report.Etcd.Room = 1 << 27 }, "free 1 GiB"},
 		"full disk":         {3, func(s Snapshot) { s.Machines[0].Report.FullDisk = "/var" }, healing.DiskFullReason},
 		"own maintenance":   {3, annotate(0, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "Away")), "NoStepDue"},
-		"other may stop":    {3, annotate(1, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "Away")), healing.NoMajority},
+		"other may stop":    {3, annotate(1, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "Away")), "no healthy majority"},
 		"other has to wait": {3, annotate(1, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "HandingOver")), begins},
 		"update":            {5, annotate(1, inplace.RecordAnnotation, `{"id":"1","change":"1","step":"Updating"}`), "an update in place is in progress"},
 		"unreadable":        {3, annotate(0, healing.RecordAnnotation, "{"), "is invalid; run: slipway repair machine"},
 		"removal":           {3, removing(1, nothing), "member remove 1 on"},
-		"majority lost":     {3, removing(1, silent), "not repaired: " + healing.NoMajority},
+		"majority lost":     {3, removing(1, silent), "not repaired: the other members are no healthy majority"},
 		"old backup":        {3, removing(9, nothing), "copying etcd's data"},
 		"restore": {3, removing(1, func(s Snapshot) {
 			s.Cluster.Annotations = map[string]string{clusterv1.EtcdRestoreAnnotation: `{"id":1,"step":"Fencing"}`}
@@ -137,7 +137,7 @@ func TestOneRequestRenewsAllControlPlanes(t *testing.T) {
 		}
 	}
 	record := func(i int, step healing.Step) {
-		next := healing.Record{ByUser: i == 0, ID: s.Now.Unix() + int64(i), Cause: healing.Expired}
+		next := healing.Record{ByUser: i == 0, ID: s.Now.Unix() + int64(i), Renews: true}
 		s.Machines[i].Annotations[healing.RecordAnnotation] = records.Encode(next.At(step, s.Now))
 	}
 	for _, m := range s.Machines {

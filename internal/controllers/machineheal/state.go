@@ -124,7 +124,7 @@ func (s state) findingOf(m Machine) finding {
 	case s.hasPassed(m.Report.AuthorityExpiry):
 		return finding{healing.ExpiredReason, "a certificate authority has expired", "sign a new certificate for its key; see docs/guides/certificates.md"}
 	case s.hasPassed(m.Report.Expiry):
-		return finding{reason: healing.ExpiredReason, message: healing.Expired + ", the first at " + m.Report.Expiry.UTC().Format(time.RFC3339)}
+		return finding{reason: healing.ExpiredReason, message: "its certificates have expired, the first at " + m.Report.Expiry.UTC().Format(time.RFC3339)}
 	case s.damage(m) != "" && !slices.Contains(m.Report.Stopped, "kubelet") && !slices.Contains(m.Report.Stopped, "containerd"):
 		return finding{healing.EtcdDamagedReason, "its etcd member is damaged: " + s.damage(m), s.rebuildRefusal(m)}
 	case len(m.Report.Stopped) > 0:

@@ -95,8 +95,8 @@ func (s state) intact(m Machine) bool {
 		!inplace.RecordOf(m).Restarts() && !hostcare.RecordOf(m).In(hostcare.Stopping, hostcare.Away, hostcare.Unknown)
 }
 
-// majorityRefusal is empty if the other members are a healthy majority. A removed member still counts among all.
-func (s state) majorityRefusal(m Machine) string {
+// votes returns the members for the repair of a Machine. A removed member still counts among all.
+func (s state) votes(m Machine) quorum.ControlPlane {
 	var evidence quorum.ControlPlane
 	for _, other := range s.Machines {
 		if other.hasEtcd() && other.Status.NodeRef.IsDefined() && (!machines.Deleting(other.Machine) || s.memberOf(other).ID != 0) {
@@ -109,8 +109,14 @@ func (s state) majorityRefusal(m Machine) string {
 		}
 	}
 	evidence.Voters = max(len(evidence.Members), len(etcd.View{Members: s.agreed.Members}.Voters()))
+	return evidence
+}
+
+// majorityRefusal is empty if the other members are a healthy majority.
+func (s state) majorityRefusal(m Machine) string {
+	evidence := s.votes(m)
 	if left := evidence.Without(m.Name); !left.HasQuorum() {
-		return fmt.Sprintf("%s (%s)", healing.NoMajority, left)
+		return fmt.Sprintf("the other members are no healthy majority (%s)", left)
 	}
 	return evidence.StopRefusal(m.Name)
 }

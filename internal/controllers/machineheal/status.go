@@ -8,25 +8,37 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 )
 
-// conditionOf returns the zero value without a finding. A machine that does not answer has none, because the last one may be stale.
-func (s state) conditionOf(m Machine) metav1.Condition {
-	switch found, record := s.findingOf(m), m.record(); {
+// conditionsOf returns the condition and its fact; none without a finding. A machine that does not answer has none, because the last one
+// may be stale.
+func (s state) conditionsOf(m Machine) []metav1.Condition {
+	found, record, held := s.findingOf(m), m.record(), ""
+	switch {
 	case machines.Deleting(m.Machine):
+		return nil
 	case record.Active() && (record.Started || record.Rebuild):
-		return conditions.False(healing.Condition, healing.RepairingReason, record.Message())
+		return []metav1.Condition{conditions.False(healing.Condition, healing.RepairingReason, record.Message())}
+	case found.reason == "":
+		return nil
 	case found.refusal != "":
-		return conditions.False(healing.Condition, found.reason, records.Short(found.message+healing.Refused+found.refusal))
-	case found.reason != "":
+		found.message, held = found.message+"; it cannot be repaired now: "+found.refusal, healing.Refused
+		if found.reason == healing.EtcdDamagedReason && !s.votes(m).Without(m.Name).HasQuorum() {
+			held = healing.NoMajority
+		}
+	default:
 		if cause := s.needsUser(m, found); cause != "" {
-			found.message += healing.OnRequest + cause
+			found.message, held = found.message+"; the repair needs a request: "+cause, healing.OnRequest
 		}
 		if record.Step == healing.Failed && (record.Started || record.Rebuild) && s.Now.Sub(record.Since) < limitPeriod {
 			found.message += "; the last one failed: " + record.Detail
 		}
-		return conditions.False(healing.Condition, found.reason, records.Short(found.message))
 	}
-	return metav1.Condition{}
+	list := []metav1.Condition{conditions.False(healing.Condition, found.reason, records.Short(found.message))}
+	if held != "" {
+		list = append(list, healing.Held.Condition(facts.Subject{}, held))
+	}
+	return list
 }

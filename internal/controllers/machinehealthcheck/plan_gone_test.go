@@ -15,7 +15,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -27,17 +26,16 @@ func TestProofThatMachineIsGone(t *testing.T) {
 	}
 	_, text, _ := strings.Cut(string(file), "-- snapshot.yaml --")
 	text, _, _ = strings.Cut(text, "-- plan.txt --")
-	const proof, updating = "it was deleted" + machines.GoneClause, `{"id":"1","change":"c","step":"Updating","since":"2026-01-02T03:04:00Z"}`
+	const proof, updating = "slipway.dev/MachineGone", `{"id":"1","change":"c","step":"Updating","since":"2026-01-02T03:04:00Z"}`
 	const fencing, away = `{"step":"Fencing"}`, `{"step":"Away","maintenance":true}`
 	unchanged := func(*Snapshot) {}
 	for name, test := range map[string]struct {
-		message string
-		change  func(*Snapshot)
-		want    bool
+		fact   string
+		change func(*Snapshot)
+		want   bool
 	}{
 		"proof":                {proof, unchanged, true},
-		"no proof":             {"it has stopped", unchanged, false},
-		"output of a command":  {"it has failed\n" + proof, unchanged, false},
+		"only a message":       {"Other", unchanged, false},
 		"own check":            {proof, func(s *Snapshot) { s.HealthCheck.Annotations = nil }, false},
 		"ignores silent Nodes": {proof, func(s *Snapshot) { s.HealthCheck.Spec.Checks.UnhealthyNodeConditions = nil }, false},
 		"above the limit":      {proof, func(s *Snapshot) { s.Machines[1].Status.Conditions = s.Machines[0].Status.Conditions }, false},
@@ -54,8 +52,9 @@ func TestProofThatMachineIsGone(t *testing.T) {
 		s.Others, s.Nodes.Value[0].Conditions = nil, s.Nodes.Value[1].Conditions
 		s.HealthCheck.Spec.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo = new(intstr.FromInt(1))
 		s.Machines[0].Status.Conditions = append(s.Machines[0].Status.Conditions, metav1.Condition{
-			Type: clusterv1.InfrastructureReadyCondition, Status: metav1.ConditionFalse, Message: test.message, LastTransitionTime: metav1.NewTime(s.Now),
-		})
+			Type: clusterv1.InfrastructureReadyCondition, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(s.Now),
+			Message: "it was deleted, so the machine cannot return",
+		}, metav1.Condition{Type: test.fact, Status: metav1.ConditionTrue})
 		test.change(&s)
 		decided := Plan(s)
 		marked := slices.ContainsFunc(decided.Actions, func(action plan.Action) bool {

@@ -44,7 +44,7 @@ func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
 	if s.counted.outdated > 0 && windows.IsHold(infrastructure.Reason) {
 		rollingOut.Reason, rollingOut.Message = infrastructure.Reason, rollingOut.Message+"; "+infrastructure.Message
 	}
-	return []metav1.Condition{
+	return append([]metav1.Condition{
 		availableCondition(s, obstacle), bootstrapReadyCondition(s), infrastructure,
 		machinesReadyCondition(s), machinesUpToDateCondition(s), rollingOut,
 		activity(clusterv1.ScalingUpCondition, have < want, "Scaling up "+scaling),
@@ -52,7 +52,7 @@ func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
 		machines.RemediatingCondition(s.owned),
 		lifecycle.DeletingCondition(s.Pool, lifecycle.DeletingReason(outcome), outcome.Message, s.LastFailure),
 		lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.Pool)),
-	}
+	}, machines.RepeatIgnoredFields(s.Bootstrap.Object)...)
 }
 
 func availableCondition(s state, obstacle string) metav1.Condition {

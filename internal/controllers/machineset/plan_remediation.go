@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/losses"
@@ -29,6 +30,8 @@ type remediation struct {
 	conditions map[string]metav1.Condition
 	// replace are the Machines to delete now. Like other missing Machines, new ones are created when they are gone.
 	replace []*clusterv1.Machine
+	// awaitsUpgrade is true if a replacement can join only after a held upgrade.
+	awaitsUpgrade bool
 }
 
 func newRemediation(s state) remediation {
@@ -48,13 +51,13 @@ func newRemediation(s state) remediation {
 			r.conditions[machine.Name] = ownerRemediatedCondition(repair.WaitingReason, message)
 		}
 	}
-	limit, deferred := remediationLimit(s, inFlight)
+	limit, deferred, cause := remediationLimit(s, inFlight)
 	for _, machine := range machines.RemediationOrder(waiting) {
 		switch message, waits := repair.Waits(machine); {
 		case volumes.Held(machine):
 			r.conditions[machine.Name] = ownerRemediatedCondition(volumes.AtRiskReason, volumes.Message(volumes.RepairHost, machine))
 		case len(r.replace) >= limit:
-			r.conditions[machine.Name] = deferred
+			r.conditions[machine.Name], r.awaitsUpgrade = deferred, cause == machines.AwaitsUpgrade
 		case waits && len(s.active)-len(r.replace) <= s.replicas: // a surplus Machine needs no successor
 			r.conditions[machine.Name] = ownerRemediatedCondition(repair.WaitingReason, message)
 		default:
@@ -86,9 +89,9 @@ func remediate(s state) []plan.Action {
 }
 
 // remediationLimit returns how many Machines can be replaced now, and the condition of the others.
-func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition) {
-	deferred := func(message string) (int, metav1.Condition) {
-		return 0, ownerRemediatedCondition(clusterv1.RemediationDeferredReason, message)
+func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition, cause facts.Name) {
+	deferred := func(message string) (int, metav1.Condition, facts.Name) {
+		return 0, ownerRemediatedCondition(clusterv1.RemediationDeferredReason, message), ""
 	}
 	// replacement is the snapshot for the creation of a replacement.
 	replacement := s.Snapshot
@@ -103,7 +106,7 @@ func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition
 		replacement = withDeploymentTemplate(replacement)
 	case outdated:
 		return 0, ownerRemediatedCondition(clusterv1.CannotBeRemediatedReason,
-			fmt.Sprintf("MachineSet %s is outdated, so the rollout of MachineDeployment %s replaces the Machine", s.MachineSet.Name, s.Deployment.Name))
+			fmt.Sprintf("MachineSet %s is outdated, so the rollout of MachineDeployment %s replaces the Machine", s.MachineSet.Name, s.Deployment.Name)), ""
 	case tooManyReplicas(s) != nil:
 		return deferred("no replacement can be created: " + tooManyReplicas(s).Outcome.Message)
 	case s.creationDisabled:
@@ -112,7 +115,8 @@ func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition
 		return deferred("no replacement can be created: " + missingTemplate(replacement))
 	}
 	if problem := preflight(replacement); problem != nil {
-		return deferred("no replacement can be created: " + problem.Outcome.Message)
+		_, others, _ = deferred("no replacement can be created: " + problem.Outcome.Message)
+		return 0, others, problem.Outcome.Fact
 	}
 	maxInFlight := s.replicas
 	if s.Deployment != nil {
@@ -126,7 +130,7 @@ func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition
 		return deferred("spec.remediation.maxInFlight is 0, so no Machine is replaced; raise it, or delete the Machine")
 	}
 	return max(maxInFlight-inFlight, 0), ownerRemediatedCondition(clusterv1.RemediationDeferredReason,
-		fmt.Sprintf("it is replaced later, because spec.remediation.maxInFlight allows %d at a time", maxInFlight))
+		fmt.Sprintf("it is replaced later, because spec.remediation.maxInFlight allows %d at a time", maxInFlight)), ""
 }
 
 // withDeploymentTemplate returns the snapshot as if the MachineSet had the current template.

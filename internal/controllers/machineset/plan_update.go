@@ -43,7 +43,7 @@ func rollOutInPlace(s state) plan.Decision {
 	mixed := slices.ContainsFunc(s.active, func(machine *clusterv1.Machine) bool { return differs(s, machine, s.MachineSet.Spec.Template) })
 	switch {
 	case obstacle != "" && strategy == inplace.Only && !s.onDelete:
-		return plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the change needs new Machines: "+obstacle))
+		return inplace.NotPossible("the change needs new Machines: " + obstacle)
 	case obstacle != "" || strategy == inplace.Replace || s.onDelete:
 		if at := slices.IndexFunc(s.active, returnsToService); at >= 0 { // the MachineDeployment would delete it without a successor
 			return plan.Wait(clusterv1.InPlaceUpdatingReason, "the Machines are replaced when Machine "+s.active[at].Name+" is available")
@@ -255,7 +255,8 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 	for _, machine := range s.active {
 		if reason := givesUp(s, machine); reason != "" && problem == nil {
 			if held := volumes.Message(volumes.RepairHost, machine); held != "" {
-				return plan.Block(clusterv1.InPlaceUpdateFailedReason, route.Report(machine).Outcome.Message+"; "+held)
+				return plan.Block(clusterv1.InPlaceUpdateFailedReason, route.Report(machine).Outcome.Message+"; "+held).
+					For(machineKind.Kind, machine.Name).With(volumes.AwaitsConsent)
 			}
 			if _, waits := repair.Waits(machine); waits && inplace.RecordOf(machine).Damaged {
 				return route.Report(machine)

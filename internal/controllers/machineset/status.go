@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
@@ -40,6 +41,10 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
 			lifecycle.DeletingCondition(s.MachineSet, lifecycle.DeletingReason(outcome), outcome.Message, s.LastFailure),
 			lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.MachineSet)),
 		),
+	}
+	if s.remediation.awaitsUpgrade && outcome.Fact != machines.AwaitsUpgrade {
+		fact := machines.AwaitsUpgrade.Condition(facts.Subject{}, "")
+		shown.Conditions = append(shown.Conditions, conditions.Update(s.MachineSet.Status.Conditions, s.MachineSet.Generation, s.Now, fact)...)
 	}
 	if machines.FailedCheck(outcome) != "" && len(s.owned) < s.replicas {
 		shown.Deprecated = failedPreflightStatus(s, shown)

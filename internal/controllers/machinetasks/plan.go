@@ -58,7 +58,7 @@ func decide(s Snapshot) plan.Decision {
 	case !due:
 		return plan.Converge("TasksDone")
 	case !hasJoined(s.Machine) || nodeIsSilent(s.Machine):
-		return plan.Wait("WaitingForNode", "the Node of the Machine does not report")
+		return plan.Wait("WaitingForNode", "the Node of the Machine does not report").AsPlanned() // the Machine reports whether that is a failure
 	case step == inplace.Updating || step == inplace.RollingBack || restore.InProgress(s.Cluster):
 		return plan.Wait("NodeBusy", "an update in place or a restore of etcd uses the node")
 	case requested:

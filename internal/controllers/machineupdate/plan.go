@@ -85,10 +85,15 @@ func decide(s state) plan.Decision {
 
 // withoutEvidence asks the user after the deadline. A failure can cost the machine, and a lost connection does not prove one.
 func withoutEvidence(s state, cause string) plan.Decision {
-	if s.expired() {
-		cause = fmt.Sprintf("%s; correct that, delete the Machine, or start again with the annotation %s=%s", s.timedOut(cause), inplace.RetryAnnotation, s.record.ID)
+	if !s.expired() {
+		return s.stay(cause)
 	}
-	return s.stay(cause)
+	decided := s.stay(fmt.Sprintf("%s; correct that, delete the Machine, or start again with the annotation %s=%s",
+		s.timedOut(cause), inplace.RetryAnnotation, s.record.ID))
+	if len(decided.Actions) > 0 {
+		return decided
+	}
+	return plan.Block(decided.Outcome.Reason, decided.Outcome.Message)
 }
 
 func writeObjects(s state) []plan.Action {

@@ -75,6 +75,7 @@ func followNode(s state) plan.Decision {
 	case s.expired():
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged || progress.State != inplace.NodePrepared)
 	case progress.State == inplace.NodeRollingBack:
+		s.record.Reverting = true
 		return s.stay("rolling back: " + cmp.Or(progress.Problem, progress.Detail))
 	case back:
 		return s.stay("", operate(inplace.RollBack{Attempt: s.attempt}, problem))

@@ -83,7 +83,7 @@ func (s state) advance(step inplace.Step, reason string) plan.Decision {
 // fail ends the attempt. damaged is false if the machine works as before.
 func (s state) fail(problem string, damaged bool) plan.Decision {
 	record := s.record.At(inplace.CleaningUp, s.Now)
-	record.Problem, record.Damaged = records.Short(problem), damaged
+	record.Problem, record.Damaged, record.TimedOut = records.Short(problem), damaged, s.expired()
 	return s.write(record, "its update has failed")
 }
 

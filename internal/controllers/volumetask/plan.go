@@ -151,5 +151,5 @@ func (s *state) await(run volumetasks.Run, loss plan.Loss, doing string) *plan.D
 	case s.Job.Compiling:
 		return s.wait("compiling restic, which takes a minute or two at its first use")
 	}
-	return s.wait("%s", doing)
+	return new(s.wait("%s", doing).AsPlanned()) // a copy takes as long as its size requires
 }

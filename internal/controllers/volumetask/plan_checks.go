@@ -219,7 +219,7 @@ func (s *state) checkSource() *plan.Decision {
 	case inplace.RecordOf(source).Active() && inplace.RecordOf(source).OutOfService() && !inplace.RecordOf(source).Ended():
 		return s.wait("Machine %s is being updated", source.Name)
 	case hostcare.RecordOf(source).MayBeOff() && (!hostcare.RecordOf(source).Maintenance || !s.isReady(s.record.Source.Node)):
-		return s.wait("the host of Machine %s reboots, or is in maintenance", source.Name)
+		return new(s.wait("the host of Machine %s reboots, or is in maintenance", source.Name).AsPlanned())
 	case !s.isReady(s.record.Source.Node):
 		return s.block("Machine %s with the volume is not ready; repair it, or restore a backup", source.Name)
 	}

@@ -22,7 +22,7 @@ func (s *state) waitForLock(claim *corev1.PersistentVolumeClaim) *plan.Decision 
 	if claim == nil || s.Others[holderOf(claim)].Name == "" {
 		return nil
 	}
-	return s.wait("waiting for VolumeTask %s, which works on the claim %s", s.Others[holderOf(claim)].Name, claim.Name)
+	return new(s.wait("waiting for VolumeTask %s, which works on the claim %s", s.Others[holderOf(claim)].Name, claim.Name).AsPlanned())
 }
 
 func holderOf(claim *corev1.PersistentVolumeClaim) string {

@@ -62,13 +62,20 @@ func ChooseEndpoint(cluster *clusterv1.Cluster, spec hostsv1.HostClusterSpec, al
 // Fixed reports whether only the Host with the cluster's endpoint fits.
 func (n Need) Fixed() bool { return n.ControlPlane && n.EndpointHost != "" }
 
+// EndpointTaken reports whether that Host serves the cluster already.
+func (n Need) EndpointTaken(all []hostsv1.Host) bool {
+	return n.Fixed() && slices.ContainsFunc(all, func(host hostsv1.Host) bool {
+		return isAt(&host, n.EndpointHost) && host.Spec.Site == n.site && serves(&host, n.cluster)
+	})
+}
+
 // explainFixed is Explain for such a machine, which no further Host would help.
 func (n Need) explainFixed(all []hostsv1.Host) string {
 	at := slices.IndexFunc(all, func(host hostsv1.Host) bool { return isAt(&host, n.EndpointHost) && host.Spec.Site == n.site })
 	switch {
 	case at < 0:
 		return "no Host has the cluster's endpoint " + n.EndpointHost + "; add one at that address with slipway host add"
-	case serves(&all[at], n.cluster):
+	case n.EndpointTaken(all):
 		return FixedControlPlane + "; keep one replica, and undo the change or make it in place (slipway upgrade cluster --in-place)"
 	}
 	return "the control plane needs Host " + all[at].Name + ", which has the cluster's endpoint: " + n.obstacle(&all[at])

@@ -61,16 +61,18 @@ type Facts struct {
 	AddressLost, NoForwarding bool
 }
 
+// RebootPatience is the time in which a host that does not answer may be rebooting.
+const RebootPatience = 5 * time.Minute
+
 // Problem is why the controllers cannot run commands on a host.
 type Problem struct {
 	// Reason is HostUnreachable, HostKeyChanged, LoginFailed or SudoFailed.
 	Reason string
 	// Message is the cause, and Remedy the next step.
 	Message, Remedy string
+	// Cause is that of its finding; empty for most.
+	Cause hostsv1.FindingCause `json:",omitempty"`
 }
-
-// OfJump begins the message of a Problem that proves nothing about the host itself.
-const OfJump = "its jump host fails: "
 
 func (p *Problem) Error() string { return p.Message + "; " + p.Remedy }
 
@@ -88,5 +90,5 @@ func (p *Problem) Finding() hostsv1.Finding {
 	case hostsv1.SudoFailedReason:
 		check = hostsv1.CheckSudo
 	}
-	return hostsv1.Finding{Check: check, Severity: hostsv1.SeverityError, Message: p.Message, Remedy: p.Remedy}
+	return hostsv1.Finding{Check: check, Cause: p.Cause, Severity: hostsv1.SeverityError, Message: p.Message, Remedy: p.Remedy}
 }

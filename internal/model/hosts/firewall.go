@@ -67,11 +67,8 @@ func canGetRules(host *hostsv1.Host) bool {
 	return !paused && reachable && !slices.ContainsFunc(host.Status.Findings, keepsOldRules)
 }
 
-// RulesNotWritten begins the finding of a Host whose firewall refuses them.
-const RulesNotWritten = "the rules for the cluster cannot be written: "
-
 func keepsOldRules(finding hostsv1.Finding) bool {
-	return finding.Check == hostsv1.CheckClaim || strings.HasPrefix(finding.Message, RulesNotWritten)
+	return finding.Check == hostsv1.CheckClaim || finding.Cause == hostsv1.CauseRulesNotWritten
 }
 
 // Chain refuses the packets for which it has no rule.

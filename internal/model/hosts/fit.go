@@ -79,25 +79,41 @@ func Free(host *hostsv1.Host) bool { return Busy(host) == "" }
 
 // Busy returns why no machine can claim a Host, in words that follow its name; empty if it is free.
 func Busy(host *hostsv1.Host) string {
+	why, _ := occupation(host)
+	return why
+}
+
+// FreeSoon reports whether a Host that is not free will be so without a user, unless it fails its clean-up or its checks.
+func FreeSoon(host *hostsv1.Host) bool {
+	_, passes := occupation(host)
+	return passes
+}
+
+// Quarantined reports whether only slipway host release frees a Host.
+func Quarantined(host *hostsv1.Host) bool {
+	return host.Status.State == hostsv1.HostQuarantined || host.Spec.Claim != nil && host.Spec.Claim.Phase == hostsv1.ClaimQuarantined
+}
+
+func occupation(host *hostsv1.Host) (why string, passes bool) {
 	_, paused := host.Annotations[clusterv1.PausedAnnotation]
 	_, maintained := host.Annotations[hostsv1.MaintenanceAnnotation]
 	switch claim := host.Spec.Claim; {
-	case host.Status.State == hostsv1.HostQuarantined || claim != nil && claim.Phase == hostsv1.ClaimQuarantined:
-		return "quarantined (see slipway host release)"
+	case Quarantined(host):
+		return "quarantined (see slipway host release)", false
 	case claim != nil && claim.Phase == hostsv1.ClaimActive:
-		return "in use"
+		return "in use", false
 	case maintained:
-		return "in maintenance (see slipway host maintain --done)"
+		return "in maintenance (see slipway host maintain --done)", false
 	case claim != nil || host.Status.State == hostsv1.HostCleaning:
-		return "being cleaned"
+		return "being cleaned", true
 	case host.DeletionTimestamp != nil:
-		return "being removed"
+		return "being removed", false
 	case paused:
-		return "paused"
+		return "paused", false
 	case host.Status.State == hostsv1.HostAvailable:
-		return ""
+		return "", false
 	case host.Status.State == hostsv1.HostForeign:
-		return "assigned to another management cluster or an unknown machine"
+		return "assigned to another management cluster or an unknown machine", false
 	}
 	var failed []string
 	for _, finding := range host.Status.Findings {
@@ -106,9 +122,9 @@ func Busy(host *hostsv1.Host) string {
 		}
 	}
 	if len(failed) == 0 {
-		return "not checked yet"
+		return "not checked yet", true
 	}
-	return fmt.Sprintf("failing the check %s (see slipway host check)", strings.Join(failed, ", "))
+	return fmt.Sprintf("failing the check %s (see slipway host check)", strings.Join(failed, ", ")), false
 }
 
 // Mismatch returns why a Host does not meet the requirements, in words that follow its name; empty if it does. It judges a Host that

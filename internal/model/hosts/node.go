@@ -10,15 +10,12 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
-// ServicesStopped begins the finding that a repair of the Machine solves.
-const ServicesStopped = "services of the node do not run: "
-
 // CheckInUse returns the findings of a host that serves a machine. They do not affect the readiness of that machine.
 func CheckInUse(host *hostsv1.Host, facts Facts) []hostsv1.Finding {
 	f := &findings{ignored: host.Spec.IgnoreChecks}
 	if len(facts.StoppedServices) > 0 {
 		units := strings.Join(facts.StoppedServices, " ")
-		f.fail(hostsv1.CheckServices, ServicesStopped+units, fmt.Sprintf("run \"systemctl start %s\" on the host", units))
+		f.fail(hostsv1.CheckServices, "services of the node do not run: "+units, fmt.Sprintf("run \"systemctl start %s\" on the host", units))
 	}
 	if facts.EndpointUser != "" {
 		f.fail(hostsv1.CheckNetwork, fmt.Sprintf("the machine with the MAC address %s has the cluster's virtual IP", facts.EndpointUser),

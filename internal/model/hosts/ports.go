@@ -16,8 +16,6 @@ import (
 const (
 	// mostPeers is enough to see on which side a fault is, and keeps the work linear in the number of Hosts.
 	mostPeers = 2
-	// unreached begins the message about a fault that can be on either of two hosts.
-	unreached = "no connection arrives from "
 )
 
 // PortTrial is an attempt to connect to ports on which a host was listening.
@@ -64,7 +62,7 @@ func jumpAddress(host *hostsv1.Host) string {
 // HasFirewall reports whether a Host is known to filter traffic, which may include the answers to its own connections.
 func HasFirewall(host *hostsv1.Host) bool {
 	return slices.ContainsFunc(host.Status.Findings, func(finding hostsv1.Finding) bool {
-		return finding.Check == hostsv1.CheckFirewall && !strings.HasPrefix(finding.Message, unreached)
+		return finding.Check == hostsv1.CheckFirewall && finding.Cause != hostsv1.CauseNoRoute
 	})
 }
 
@@ -105,7 +103,8 @@ func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv
 		case trial.Reached:
 			report(hostsv1.CheckFirewall, fmt.Sprintf("a firewall blocks the ports %s of %s from %s", ports, address, from), remedy)
 		case !slices.ContainsFunc(others, func(other hostsv1.Host) bool { return other.Name == trial.From && HasFirewall(&other) }):
-			report(hostsv1.CheckFirewall, fmt.Sprintf("%s%s at %s", unreached, from, address), "correct the routes of both hosts, and "+remedy)
+			report(hostsv1.CheckFirewall, fmt.Sprintf("no connection arrives from %s at %s", from, address), "correct the routes of both hosts, and "+remedy)
+			f.list[len(f.list)-1].Cause = hostsv1.CauseNoRoute
 		}
 	}
 	return f.list

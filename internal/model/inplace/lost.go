@@ -4,15 +4,16 @@ package inplace
 
 import (
 	"fmt"
-	"regexp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // EndedAnnotation on a Machine holds the ID of its last update in place, from its end to the start of the next one.
@@ -23,8 +24,8 @@ const (
 	failedMessage  = "the update in place failed and was not rolled back"
 )
 
-// unfinished matches the messages of all steps, because a condition gets a new message only after a delay.
-var unfinished = regexp.MustCompile(fmt.Sprintf(`^(?:%s|%s|updating .*? in place: (\w+))`, unknownMessage, failedMessage))
+// Unfinished is a fact of a Machine whose update runs or has damaged it. It outlasts the removal of the Record.
+const Unfinished facts.Name = "UpdateUnfinished"
 
 // wasRemoved is for a Machine without a Record. Its condition also lags behind the regular end of an update, which EndedAnnotation proves.
 func wasRemoved(object metav1.Object) bool {
@@ -33,11 +34,8 @@ func wasRemoved(object metav1.Object) bool {
 		return false
 	}
 	updating := conditions.Find(machine.GetConditions(), clusterv1.UpdatingCondition)
-	if updating == nil || updating.Status != metav1.ConditionTrue {
-		return false
-	}
-	found := unfinished.FindStringSubmatch(updating.Message)
-	return found != nil && found[1] != string(CleaningUp) // earlier versions end without the annotation
+	return updating != nil && updating.Status == metav1.ConditionTrue &&
+		(Unfinished.Holds(machine.GetConditions()) || foreign.ReportsUnfinishedUpdate(updating.Message))
 }
 
 // noteEnd keeps EndedAnnotation in step with the next Record, in the same write.

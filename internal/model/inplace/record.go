@@ -87,6 +87,9 @@ type Record struct {
 	Resumed     time.Time `json:"resumed,omitzero"`
 	// Unavailable is true if the Machine was so before its update, which then costs no availability.
 	Unavailable bool `json:"unavailable,omitempty"`
+	// Reverting is true while the node rolls back by itself, and TimedOut if the update has failed after the deadline of a step.
+	Reverting bool `json:"reverting,omitempty"`
+	TimedOut  bool `json:"timedOut,omitempty"`
 	// Detail is the progress within the step, and Problem the cause of the failure.
 	Detail  string `json:"detail,omitempty"`
 	Problem string `json:"problem,omitempty"`
@@ -146,7 +149,7 @@ func DataVersion(machine *clusterv1.Machine) string {
 // At returns the Record at the start of a step.
 func (r Record) At(step Step, now time.Time) Record {
 	r.Step, r.Since, r.Detail = step, now.UTC().Truncate(time.Second), ""
-	r.Interrupted, r.Resumed = false, time.Time{}
+	r.Interrupted, r.Resumed, r.Reverting = false, time.Time{}, false
 	return r
 }
 

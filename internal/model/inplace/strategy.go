@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // StrategyAnnotation on a KubeadmControlPlane or MachineDeployment holds its Strategy.
@@ -52,8 +54,12 @@ func misspelledKey(annotations map[string]string) (first string) {
 // NotPossibleReason is the reason of an owner that is blocked by the strategy Only.
 const NotPossibleReason = "InPlaceUpdateNotPossible"
 
-// NotPossibleMessage adds the next step to the cause of NotPossibleReason. Commands recognize the stop by the annotation with its "=".
-func NotPossibleMessage(cause string) string {
-	return fmt.Sprintf("%s; undo the change, or allow new Machines with updateStrategy: %s in ClusterSettings (without them: the annotation %s=%[2]s)",
-		cause, IfPossible, StrategyAnnotation)
+// NeedsNewMachines is the fact of an owner with that reason, if another strategy ends the block.
+const NeedsNewMachines facts.Name = "NeedsNewMachines"
+
+// NotPossible blocks an owner whose change needs new Machines.
+func NotPossible(cause string) plan.Decision {
+	return plan.Block(NotPossibleReason, fmt.Sprintf(
+		"%s; undo the change, or allow new Machines with updateStrategy: %s in ClusterSettings (without them: the annotation %s=%[2]s)",
+		cause, IfPossible, StrategyAnnotation)).With(NeedsNewMachines)
 }

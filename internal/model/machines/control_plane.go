@@ -53,3 +53,6 @@ func HasControlPlaneHook(machine *clusterv1.Machine) bool {
 	_, ok := machine.Annotations[controlplanev1.PreTerminateHookCleanupAnnotation]
 	return ok
 }
+
+// WaitingForSuccessorReason is that of a deleted Machine which stays until another control plane serves.
+const WaitingForSuccessorReason = "WaitingForSuccessor"

@@ -67,14 +67,22 @@ func RecordReplicas(kind schema.GroupVersionKind, object metav1.Object, replicas
 // ApplyCondition applies the one condition of a Machine that an aspect of a controller owns. The zero condition removes it.
 // It returns nil if nothing changes.
 func ApplyCondition(machine *clusterv1.Machine, condition metav1.Condition, now time.Time, controller, aspect, reason string) plan.Action {
+	if condition.Type == "" {
+		return ApplyConditions(machine, nil, now, controller, aspect, reason)
+	}
+	return ApplyConditions(machine, []metav1.Condition{condition}, now, controller, aspect, reason)
+}
+
+// ApplyConditions is ApplyCondition for any number.
+func ApplyConditions(machine *clusterv1.Machine, list []metav1.Condition, now time.Time, controller, aspect, reason string) plan.Action {
 	manager := plan.FieldManager(controller, aspect)
-	if condition.Type == "" && !slices.ContainsFunc(machine.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == manager }) {
+	if len(list) == 0 && !slices.ContainsFunc(machine.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == manager }) {
 		// A shortcut for most Machines of a large MachineSet.
 		return nil
 	}
 	status := clusterv1.MachineStatus{}
-	if condition.Type != "" {
-		status.Conditions = conditions.Update(machine.Status.Conditions, machine.Generation, now, condition)
+	if len(list) > 0 {
+		status.Conditions = conditions.Update(machine.Status.Conditions, machine.Generation, now, list...)
 	}
 	machineKind := clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
 	intent, err := plan.StatusIntent(machineKind, machine, &status)

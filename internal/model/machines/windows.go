@@ -4,7 +4,6 @@ package machines
 
 import (
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -12,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -101,20 +101,21 @@ func (p Preflight) joinsBetweenWindows() (joins bool) {
 // awaitsUpgrade is at the start of its message, because the conditions of owners shorten the end.
 const awaitsUpgrade = "new workers can join only after an upgrade that waits for a maintenance window"
 
-// AwaitsUpgrade reports whether a condition is about a repair or a new Machine that a held upgrade prevents.
-func AwaitsUpgrade(condition metav1.Condition) bool {
-	return strings.Contains(condition.Message, awaitsUpgrade)
-}
+// AwaitsUpgrade is the fact of an owner whose repair or new Machine a held upgrade prevents.
+const AwaitsUpgrade facts.Name = "AwaitsUpgrade"
 
 // withWindow names the remedy for a failed check that would end by itself in a window.
 func (p Preflight) withWindow(problem *plan.Decision, cluster *clusterv1.Cluster) *plan.Decision {
 	_, managed := p.Workers.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
 	switch check := FailedCheck(problem.Outcome); {
 	case !p.WindowClosed:
+		return problem
 	case check == clusterv1.MachineSetPreflightCheckControlPlaneIsStable:
 		problem.Outcome.Message = awaitsUpgrade + "; to continue it now, run: " + windows.OverrideCommand(cluster)
 	case check == clusterv1.MachineSetPreflightCheckKubeadmVersionSkew && managed && !p.pinned:
 		problem.Outcome.Message = awaitsUpgrade + "; remove any annotation that defers the upgrade of this group, and run: " + windows.OverrideCommand(cluster)
+	default:
+		return problem
 	}
-	return problem
+	return new(problem.With(AwaitsUpgrade).AsPlanned())
 }

@@ -47,6 +47,12 @@ func (d Decision) ForSubject(subject facts.Subject) Decision {
 	return d
 }
 
+// With sets the Fact of the outcome.
+func (d Decision) With(fact facts.Name) Decision {
+	d.Outcome.Fact = fact
+	return d
+}
+
 // AsPlanned marks a wait that may take any time, such as that for a maintenance window or for other clusters.
 func (d Decision) AsPlanned() Decision {
 	d.Outcome.Planned = true

@@ -12,6 +12,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -35,8 +36,8 @@ func updatesInPlace(owner metav1.Object) bool {
 
 // WaitsForVolumes reports whether the rollout of a control plane needs consent to the loss of local volumes.
 func WaitsForVolumes(controlPlane *contract.Object) bool {
-	rollout, _ := controlPlane.Condition(clusterv1.RollingOutCondition)
-	return rollout != nil && volumes.AskedFor(rollout.Message) != ""
+	all := controlPlane.Conditions()
+	return conditions.HasStatus(all, clusterv1.RollingOutCondition, metav1.ConditionTrue) && volumes.AskedFor(all) != ""
 }
 
 // correctsControlPlane reports whether a version can replace that of an upgrade that is in place or waits for volumes. It adds no minor version, and

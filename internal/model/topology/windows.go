@@ -11,7 +11,7 @@ import (
 
 // CannotJoin reports whether a MachineDeployment needs a Machine that can join only after an upgrade which waits for a maintenance window.
 func (w ExistingWorkers) CannotJoin() bool {
-	return w.Deployment != nil && slices.ContainsFunc(w.Deployment.Status.Conditions, machines.AwaitsUpgrade)
+	return w.Deployment != nil && machines.AwaitsUpgrade.Holds(w.Deployment.Status.Conditions)
 }
 
 // AdvanceIncomplete gives such groups the final version of the control plane before their turn, which may be days away. Between windows

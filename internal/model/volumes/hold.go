@@ -6,18 +6,27 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // AtRiskReason is the reason of an object that waits for consent to the loss of local volumes.
 const AtRiskReason = "VolumesAtRisk"
+
+const (
+	// AwaitsConsent is the fact of an outcome that waits for such consent, and has another reason.
+	AwaitsConsent facts.Name = "AwaitsConsent"
+	// KeptInPlace is the fact of an outcome with the advice UpdateInPlace.
+	KeptInPlace facts.Name = "VolumesKeptInPlace"
+)
 
 // Advice is the way to keep the data.
 type Advice string
@@ -52,11 +61,24 @@ func DiscardCommand(machine *clusterv1.Machine) string {
 	return shell.Command(discardCommand+"%s -n %s", machine.Name, machine.Namespace)
 }
 
-// AskedFor returns the Machine for which a Message in a text asks for consent; empty if there is none. The conditions of owners have
-// fixed reasons, and events expire.
-func AskedFor(text string) string {
-	_, rest, _ := strings.Cut(text, discardCommand)
-	name, _, _ := strings.Cut(rest, " ")
+// AskedFor returns the Machine for which an object is blocked until a user consents; empty if there is none.
+func AskedFor(all []metav1.Condition) string {
+	if fact, found := AwaitsConsent.First(all); found {
+		return fact.Subject.Name
+	}
+	if block := outcomes.BlockIn(all); block != nil && block.Reason == AtRiskReason {
+		return block.Awaited.Name
+	}
+	return ""
+}
+
+// FirstHeld returns the Machine that Message names; empty if none is held.
+func FirstHeld(list ...*clusterv1.Machine) (name string) {
+	for _, machine := range list {
+		if Held(machine) && (name == "" || machine.Name < name) {
+			name = machine.Name
+		}
+	}
 	return name
 }
 
@@ -86,10 +108,15 @@ func Message(advice Advice, list ...*clusterv1.Machine) string {
 
 // Hold blocks with the Message; nil if none of the Machines is held.
 func Hold(advice Advice, list ...*clusterv1.Machine) *plan.Decision {
-	if message := Message(advice, list...); message != "" {
-		return new(plan.Block(AtRiskReason, message))
+	name := FirstHeld(list...)
+	if name == "" {
+		return nil
 	}
-	return nil
+	decided := plan.Block(AtRiskReason, Message(advice, list...)).For(clusterv1.MachineKind, name)
+	if advice == UpdateInPlace {
+		decided = decided.With(KeptInPlace)
+	}
+	return &decided
 }
 
 // LossWarning names the volumes that are lost with a Machine and do not hold it; empty for none.

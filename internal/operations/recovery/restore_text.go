@@ -127,7 +127,7 @@ func Problems(tree clustertree.Tree) []diagnosis.Problem {
 	}
 	// The failure of an update stays on record while its Machine starts with the restored data, and afterwards.
 	return diagnosis.ActionFirst(own, slices.DeleteFunc(list, func(p diagnosis.Problem) bool {
-		failed := diagnosis.StoppedMachine(tree, p.Condition)
+		failed := diagnosis.StoppedMachine(tree, p)
 		return failed != nil && (record.Step != restore.Done || !inplace.RecordOf(failed).Damaged)
 	}))
 }

@@ -5,10 +5,10 @@ package rebuilds
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/reboots"
@@ -87,7 +87,7 @@ func (r *run) requestRepair(name string, force bool) {
 func (r *run) followConditions() {
 	r.Sim.After(10*time.Minute, r.followConditions)
 	for _, machine := range slices.Clone(r.Sim.Store.All(core.MachineKind.GroupKind())) {
-		if _, message := core.Condition(machine, healing.Condition); strings.Contains(message, healing.OnRequest) {
+		if held, _ := healing.Held.First((&contract.Object{Unstructured: machine, Contract: contract.V1Beta2}).Conditions()); held.Reason == healing.OnRequest {
 			if len(healing.RecordOf(machine).Rebuilds) < 2 {
 				r.Sim.ReportViolation(invariantUnattended, "%s: %s", core.KindAndName(machine), message)
 			}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/updates"
@@ -121,17 +122,28 @@ func (d *disks) followConditions() {
 	sim := d.sim
 	sim.After(2*time.Minute, d.followConditions)
 	asked := ""
-	note := func(text string) { asked = cmp.Or(min(asked, volumes.AskedFor(text)), asked, volumes.AskedFor(text)) }
+	note := func(machine string) { asked = cmp.Or(min(asked, machine), asked, machine) }
+	conditionsOf := func(object *unstructured.Unstructured) []metav1.Condition {
+		if object == nil {
+			return nil
+		}
+		return (&contract.Object{Unstructured: object, Contract: contract.V1Beta2}).Conditions()
+	}
 	for _, g := range updates.BothGroups {
-		status := core.StatusOf(sim.Find(g.Kind, g.Name))
-		if core.Mentions(status, string(volumes.UpdateInPlace)) {
+		all := conditionsOf(sim.Find(g.Kind, g.Name))
+		if volumes.KeptInPlace.Holds(all) {
 			d.updates.SetStrategy(g, inplace.Only)
 			return
 		}
-		core.EachString(status, note)
+		note(volumes.AskedFor(all))
+	}
+	for _, set := range sim.Store.All(core.MachineSetKind.GroupKind()) {
+		note(volumes.AskedFor(conditionsOf(set)))
 	}
 	for _, machine := range sim.Store.All(core.MachineKind.GroupKind()) {
-		core.EachString(core.StatusOf(machine), note)
+		if slices.ContainsFunc(conditionsOf(machine), func(c metav1.Condition) bool { return c.Reason == volumes.AtRiskReason }) {
+			note(machine.GetName())
+		}
 	}
 	d.consent(asked)
 }

@@ -66,3 +66,4 @@ status:
   conditions:
   - {type: Ready, status: "False", reason: NotReady, lastTransitionTime: "2026-11-26T11:58:00Z", message: ''}
   - {type: HostClaimed, status: "False", reason: NoHostFits, lastTransitionTime: "2026-11-26T11:58:00Z", message: 'no Host fits (in use: h1, h2; quarantined (see slipway host release): h3); add one with slipway host add'}
+  - {type: hostmachine.slipway.dev/Blocked.Host.h3, status: "True", reason: NoHostFits, lastTransitionTime: "2026-11-26T11:58:00Z", message: no Host fits}

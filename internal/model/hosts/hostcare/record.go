@@ -159,6 +159,15 @@ func (r Record) Message(machine metav1.Object) string {
 	return message
 }
 
+// Wait is the decision of a controller that has no step for the Record. A maintenance takes as long as its user wants.
+func (r Record) Wait(machine metav1.Object) plan.Decision {
+	decided := plan.Wait(r.Reason(), r.Message(machine))
+	if r.Maintenance && r.Step == Away {
+		return decided.AsPlanned()
+	}
+	return decided
+}
+
 // EndCommand returns the command that ends the maintenance, or the reboots of the Cluster.
 func (r Record) EndCommand(cluster types.NamespacedName) string {
 	if r.Maintenance {
@@ -188,7 +197,7 @@ func Advance(machine metav1.Object, step Step, now time.Time, reason string) pla
 func Stay(machine metav1.Object, detail string) plan.Decision {
 	record := RecordOf(machine)
 	if record.Detail == records.Short(detail) {
-		return plan.Wait(record.Reason(), record.Message(machine))
+		return record.Wait(machine)
 	}
 	record.Detail = detail
 	return plan.Act(record.Reason(), "", Write(machine, record, inplace.DetailReason))

@@ -120,7 +120,7 @@ func Report(machine *clusterv1.Machine) plan.Decision {
 	record := inplace.RecordOf(machine)
 	message := "Machine " + machine.Name + ": " + record.Message(machine)
 	if record.Ended() || record.Step == inplace.Unknown {
-		return plan.Block(clusterv1.InPlaceUpdateFailedReason, message)
+		return plan.Block(clusterv1.InPlaceUpdateFailedReason, message).For(clusterv1.MachineKind, machine.Name)
 	}
 	return plan.Wait(clusterv1.InPlaceUpdatingReason, message)
 }

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -124,6 +125,9 @@ func (r Route) Way() string {
 		return "it is updated in place: " + fields
 	}
 }
+
+// Refused is a fact of a control plane's Machine whose Route has an Obstacle, which is its message. For workers, the MachineSet records that.
+const Refused facts.Name = "UpdateRefused"
 
 // OtherMinor reports whether two versions differ in more than the patch.
 func OtherMinor(a, b string) bool {

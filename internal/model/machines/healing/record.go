@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -32,22 +33,16 @@ const (
 	RepairingReason       = "Repairing"
 )
 
-// Expired begins the Cause of a renewal.
-const Expired = "its certificates have expired"
+// Held is a fact beside a Condition whose repair neither runs nor is about to begin.
+const Held facts.Name = "PartRepairHeld"
 
-// Refused precedes, in the message of Condition, the cause for which a command would be refused too.
-const Refused = "; it cannot be repaired now: "
-
-// NoMajority begins one such cause.
-const NoMajority = "the other members are no healthy majority"
-
-// OnRequest precedes, in the message of Condition, the cause for which the repair waits for the command.
-const OnRequest = "; the repair needs a request: "
-
-// NeedsUser is false for a Condition whose repair runs, or is about to begin.
-func NeedsUser(condition metav1.Condition) bool {
-	return strings.Contains(condition.Message, Refused) || strings.Contains(condition.Message, OnRequest)
-}
+// The reasons of Held.
+const (
+	// OnRequest waits for the command.
+	OnRequest = "NeedsRequest"
+	// Refused means that the command would be refused too, and NoMajority that the other members of etcd are the cause of that.
+	Refused, NoMajority = "Refused", "NoMajority"
+)
 
 // Step is the state of a Record.
 type Step string
@@ -83,6 +78,8 @@ type Record struct {
 	Started bool   `json:"started,omitempty"`
 	Rebuild bool   `json:"rebuild,omitempty"`
 	Member  uint64 `json:"member,omitempty,string"`
+	// Renews is true if the finding is that the certificates have expired.
+	Renews bool `json:"renews,omitempty"`
 	// Interrupted is true if it has failed in the step Removing, which can leave the member removed and its data in place.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Cause is the finding, and Detail the reason for a wait or a failure.

@@ -102,6 +102,9 @@ func (n Name) First(conditions []metav1.Condition) (_ Fact, found bool) {
 	return Fact{}, false
 }
 
+// Holds reports whether conditions have a fact with this name.
+func (n Name) Holds(conditions []metav1.Condition) bool { return len(n.In(conditions)) > 0 }
+
 // Among returns the conditions of the facts with these names, for a controller that repeats its last status.
 func Among(conditions []metav1.Condition, names ...Name) (found []metav1.Condition) {
 	for _, name := range names {

@@ -79,3 +79,13 @@ func Of(conditions []metav1.Condition, controller string) *Outcome {
 	}
 	return nil
 }
+
+// BlockIn returns the first Blocked outcome among conditions; nil if there is none.
+func BlockIn(conditions []metav1.Condition) *Outcome {
+	for _, outcome := range In(conditions) {
+		if outcome.State == Blocked {
+			return &outcome
+		}
+	}
+	return nil
+}

@@ -101,7 +101,7 @@ func Allowed(loss plan.Loss) bool { return Refusal(loss) == "" }
 // HoldHost is the check of a provider whose object was deleted past its Machine, as in a foreground deletion; nil if the host may be removed.
 func HoldHost(loss plan.Loss, now time.Time) *plan.Decision {
 	if refusal := Refusal(loss); refusal != "" {
-		return new(plan.Block(volumes.AtRiskReason, refusal).RecheckAt(now.Add(10 * time.Second)))
+		return new(plan.Block(volumes.AtRiskReason, refusal).For(clusterv1.MachineKind, loss.Object.GetName()).RecheckAt(now.Add(10 * time.Second)))
 	}
 	return nil
 }

@@ -29,10 +29,13 @@ const blockedWorkers = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster,
 {apiVersion: cluster.x-k8s.io/v1beta2, kind: MachineDeployment, spec: {clusterName: a, replicas: 1},
   metadata: {namespace: ns, name: w, uid: w, generation: 5, annotations: {slipway.dev/update-strategy: InPlaceOnly},
     labels: {topology.cluster.x-k8s.io/owned: "", topology.cluster.x-k8s.io/deployment-name: w}},
-  status: {observedGeneration: 5, conditions: [{type: RollingOut, status: "True", message: "or slipway.dev/update-strategy=Replace"}]}}`
+  status: {observedGeneration: 5, conditions: [{type: RollingOut, status: "True", message: ""}` + needsNewMachines + `]}}`
+
+const needsNewMachines = `, {type: slipway.dev/NeedsNewMachines, status: "True"},
+    {type: machinedeployment.slipway.dev/Blocked, status: "True", reason: InPlaceUpdateNotPossible}`
 
 // missingTemplate blocks a MachineSet of these workers instead.
-var missingTemplate = strings.Replace(blockedWorkers, "or slipway.dev/update-strategy=Replace", "", 1) + `
+var missingTemplate = strings.Replace(blockedWorkers, needsNewMachines, "", 1) + `
 ---
 {apiVersion: cluster.x-k8s.io/v1beta2, kind: MachineSet,
   metadata: {namespace: ns, name: w-1, uid: set, ownerReferences: [{kind: MachineDeployment, name: w, uid: w, controller: true}]},

@@ -168,8 +168,9 @@ func (g Group) awaitsVersion(cluster *clusterv1.Cluster) bool {
 // Problems returns the problems of the Cluster and of the incomplete groups.
 func (s Status) Problems(tree clustertree.Tree) []diagnosis.Problem {
 	list, rest := diagnosis.ClusterProblems(tree), upgrade.WithoutReplacedMachines(tree)
-	if len(s.Only) == 0 {
-		list = append(list, diagnosis.StoppedReboots(clustertree.OfCluster(tree.Cluster))...)
+	if run := hostcare.RunOf(tree.Cluster); len(s.Only) == 0 && run.Active() && run.Stopped != "" {
+		stop := conditions.False("HostsRebooted", hostcare.StoppedReason, run.StopMessage(tree.Cluster))
+		list = append(list, diagnosis.Problem{Object: clustertree.OfCluster(tree.Cluster), Condition: stop, NeedsAction: true})
 	}
 	if !ptr.Deref(tree.Cluster.Status.Initialization.InfrastructureProvisioned, false) {
 		list = append(list, diagnosis.InfrastructureProblems(tree)...)

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -69,7 +68,7 @@ const slowStart = 6 * time.Minute
 // requests after pauses.
 func (p Problem) Lag() time.Duration {
 	switch refusal, _ := RefusalIn(p.Object, p.Condition.Message); {
-	case lacksStart(p.Condition), refusal == foreign.NoCapacity, p.Outcome.Reason == hostsv1.HostUnreachableReason: // a host may be rebooting
+	case lacksStart(p.Condition), refusal == foreign.NoCapacity:
 		return slowStart
 	case IsAboutAddons(p.Condition), refusal != "", clustertree.IsOfCharts(p.Kind):
 		return addons.QuietPeriod

@@ -4,13 +4,11 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -24,33 +22,8 @@ var (
 )
 
 func hostNeedsAction(object clustertree.Object, condition metav1.Condition) bool {
-	return slices.Contains(hostKinds, object.Kind) && slices.Contains(hostRootReasons, condition.Reason)
-}
-
-// hostMayFollow reports whether a blocked HostMachine can continue without a user. During a rollout, a new machine waits for the
-// Host of an old one.
-func hostMayFollow(tree clustertree.Tree, condition metav1.Condition) bool {
-	if condition.Reason != hostsv1.NoHostFitsReason {
-		return condition.Reason == hostsv1.HostUnreachableReason
-	}
-	for _, passing := range []string{"being cleaned", "not checked yet", "chosen by another machine"} {
-		if strings.Contains(condition.Message, passing) {
-			return true
-		}
-	}
-	var outdated, starting bool
-	for _, machine := range tree.Machines {
-		switch list := machine.Status.Conditions; {
-		case tree.HostOf(machine.Name) == "":
-		case machine.DeletionTimestamp != nil:
-			return true
-		case conditions.HasStatus(list, clusterv1.UpToDateCondition, metav1.ConditionFalse):
-			outdated = true
-		case !conditions.HasStatus(list, clusterv1.AvailableCondition, metav1.ConditionTrue):
-			starting = true
-		}
-	}
-	return outdated && starting
+	passes := object.Kind == hostsv1.HostMachineKind && HeldBy(clustertree.Tree{}, object, outcomes.Waiting).Reason == condition.Reason
+	return slices.Contains(hostKinds, object.Kind) && slices.Contains(hostRootReasons, condition.Reason) && !passes
 }
 
 // unhealthyHosts returns the problems of Hosts whose Machines are ready, which nothing else in a Cluster reports.

@@ -11,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -54,10 +55,12 @@ func outageChain(tree clustertree.Tree, start Problem) []Problem {
 	if condition == nil {
 		return nil
 	}
-	cause.Condition, cause.NeedsAction = *condition, machines.Deleting(machine) || StoppedMachine(tree, *condition) != nil
+	cause.Condition = *condition
+	cause.NeedsAction = machines.Deleting(machine) || StoppedMachine(tree, cause) != nil
 	rollout := withStatus(controlPlane, clusterv1.RollingOutCondition, metav1.ConditionTrue)
-	if record.Ended() && !machines.Deleting(machine) && rollout != nil && StoppedMachine(tree, *rollout) == nil {
-		cause.Object, cause.Condition = controlPlane, *rollout // it has another spec, and refuses it
+	if block := HeldBy(tree, controlPlane, outcomes.Blocked); record.Ended() && !machines.Deleting(machine) && rollout != nil &&
+		block.State != "" && block.Reason != clusterv1.InPlaceUpdateFailedReason {
+		cause.Object, cause.Condition, cause.Outcome = controlPlane, *rollout, block // it has another spec, and refuses it
 	}
 	if start.String() == cause.String() {
 		return []Problem{cause}

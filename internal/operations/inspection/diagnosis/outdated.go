@@ -8,8 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -35,10 +41,42 @@ func WithoutOutdated(tree clustertree.Tree, list []Problem, changing func(Proble
 			list[i].NeedsAction = isPaused || RolloutPaused(p.Object) != nil
 		default:
 			sources := append(withOwners(byName, p.Object), clustertree.OfCluster(tree.Cluster))
-			list[i].NeedsAction = !isOfEarlierSpec(p) && !topologyLags(tree.Cluster) && !slices.ContainsFunc(sources, lags)
+			list[i].NeedsAction = !isOfEarlierSpec(p) && !hasReacted(tree, p) && !topologyLags(tree.Cluster) && !slices.ContainsFunc(sources, lags)
 		}
 	}
 	return ActionFirst(list)
+}
+
+// hasReacted reports whether a user has answered a block in a way that changes no generation: with consent, a retry or another strategy.
+func hasReacted(tree clustertree.Tree, p Problem) bool {
+	owner := p.Object
+	if above := tree.ControllerOf(owner); above != nil && owner.Kind == clusterv1.MachineSetKind {
+		owner = *above
+	}
+	strategy, _ := inplace.StrategyOf(owner)
+	stopped, awaitsStrategy := StoppedMachine(tree, p), settings.AwaitedStrategy(tree.Settings, tree.Cluster, owner) != ""
+	switch {
+	case askedFor(tree, p) != "" && HeldMachine(tree, p) == nil:
+		return true
+	case volumes.KeptInPlace.Holds(p.Facts):
+		return strategy != inplace.Replace
+	case inplace.NeedsNewMachines.Holds(p.Facts):
+		return strategy != inplace.Only || awaitsStrategy
+	case p.Kind == clusterv1.MachineDeploymentKind && p.Outcome.Reason == inplace.NotPossibleReason: // it repeats a MachineSet with a delay
+		return !slices.ContainsFunc(analysis{tree}.children(owner), func(set clustertree.Object) bool { return BlockOf(set) != nil })
+	case stopped == nil: // the next attempt may have begun
+		return p.Outcome.Reason == clusterv1.InPlaceUpdateFailedReason && p.Outcome.Awaited.Name != ""
+	}
+	record := inplace.RecordOf(stopped)
+	// Hosts get new certificates in place without a strategy.
+	renews := (record.Renew || record.Fields == route.NamesField) && effective.Of(owner).UpdateStrategy.Value == ""
+	// A MachineDeployment repeats the report of its MachineSet, which takes a corrected template first.
+	deployment, ofWorkers := owner.Object.(*clusterv1.MachineDeployment)
+	corrected := ofWorkers && record.Ended() && !slices.ContainsFunc(tree.MachineSetsOf(deployment), func(set clusterv1.MachineSet) bool {
+		return machines.EqualTemplates(set.Spec.Template, deployment.Spec.Template) && set.Status.ObservedGeneration >= set.Generation
+	})
+	return stopped.Annotations[inplace.RetryAnnotation] == record.ID ||
+		p.Kind != clusterv1.MachineKind && (corrected || awaitsStrategy || strategy == inplace.Replace && !renews)
 }
 
 func withOwners(byName map[string]clustertree.Object, object clustertree.Object) []clustertree.Object {

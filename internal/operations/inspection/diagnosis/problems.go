@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -39,7 +40,7 @@ func conditionNeedsAction(c metav1.Condition) bool {
 	case clusterv1.PausedCondition, clusterv1.SetAsideCondition, clusterv1.EtcdQuorumLostCondition, storagev1.VolumeTasksProgressingCondition:
 		return IsAbnormal(c) && c.Status != metav1.ConditionUnknown
 	}
-	return c.Reason == configv1.BuildFailedReason || c.Reason == configv1.SettingsRefusedReason || asksToStopPod(c)
+	return c.Reason == configv1.BuildFailedReason || c.Reason == configv1.SettingsRefusedReason || c.Reason == volumes.AtRiskReason
 }
 
 // TopologyFailed reports whether the controller cannot create a Cluster from its ClusterClass.
@@ -71,7 +72,9 @@ func Problems(tree clustertree.Tree) []Problem {
 }
 
 // besideRollouts are the controllers of a Cluster without which its machines still change, so that they end no wait for those.
-var besideRollouts = []string{addons.Installer, "dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates"}
+var besideRollouts = []string{
+	addons.Installer, "dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates", "machineheal",
+}
 
 // ClusterProblems returns the problems of the Cluster itself: a pause, a hook, or a missing object. Its other conditions
 // summarize other objects.
@@ -177,23 +180,11 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 			own = append(own, Problem{Object: object, Condition: named, NeedsAction: true})
 			continue
 		}
-		if asksForConsent(object, condition) {
-			own = append(own, Problem{Object: object, Condition: condition, NeedsAction: awaitsConsent(tree, object, condition), Outcome: outcomeFor(tree, object, condition)})
-			continue
-		}
 		problem := Problem{Object: object, Condition: condition, Outcome: outcomeFor(tree, object, condition)}
 		explains := problem.Outcome.Reason == condition.Reason || problem.Outcome.Type == condition.Type
-		needsAction := conditionNeedsAction(condition)
-		switch {
-		case AsksAboutUpdate(condition):
-			needsAction = isCurrentStop(tree, object, condition)
-		case explains && stopsController(problem.Outcome, tree.Now):
-			needsAction = !hostMayFollow(tree, condition)
-		case explains && problem.Outcome.State != outcomes.Failing: // its controller knows that this passes
-		case isKnownBlock(condition) && (!summaryConditions[condition.Type] || slices.Contains(providerReasons, condition.Reason)):
-			needsAction = !hostMayFollow(tree, condition)
-		}
-		problem.setNeed(tree, needsAction)
+		known := isKnownBlock(condition) && (!summaryConditions[condition.Type] || slices.Contains(providerReasons, condition.Reason))
+		passes := explains && problem.Outcome.State != outcomes.Failing // unless its controller is stopped
+		problem.setNeed(tree, conditionNeedsAction(condition) || explains && stopsController(problem.Outcome, tree.Now) || known && !passes)
 		abnormal := condition.Status == metav1.ConditionFalse
 		if negativePolarityConditions[condition.Type] || condition.Status == metav1.ConditionUnknown {
 			abnormal = problem.NeedsAction && IsAbnormal(condition)

@@ -7,11 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
-	"github.com/slipway-project/slipway/internal/model/machines/drains"
-	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -41,14 +37,6 @@ func RebootProgress(tree clustertree.Tree) string {
 	return strings.TrimSuffix(summary+"; "+detail, "; ")
 }
 
-// StoppedReboots returns the stop of a cluster's reboots, which outlasts the Machine that has failed.
-func StoppedReboots(cluster clustertree.Object) []Problem {
-	if run := hostcare.RunOf(cluster); run.Active() && run.Stopped != "" {
-		return []Problem{{Object: cluster, Condition: conditions.False("HostsRebooted", hostcare.StoppedReason, run.StopMessage(cluster)), NeedsAction: true}}
-	}
-	return nil
-}
-
 // RebootNotes returns the reboots and maintenances that no condition of a Cluster or Machine shows.
 func RebootNotes(tree clustertree.Tree, object clustertree.Object) (notes []string) {
 	isCluster := object.Kind == clustertree.ClusterKind.Kind
@@ -66,13 +54,4 @@ func RebootNotes(tree clustertree.Tree, object clustertree.Object) (notes []stri
 		}
 	}
 	return notes
-}
-
-// asksToStopPod reports whether a reboot or a maintenance waits for a user's decision on a Pod. The event of a blocked drain expires.
-func asksToStopPod(condition metav1.Condition) bool {
-	if condition.Reason != hostcare.MaintenanceReason && condition.Reason != hostcare.RebootingReason {
-		return false
-	}
-	_, asks := drains.Offered(condition.Message)
-	return asks
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 )
 
 func TestFailedRenewalNeedsActionWithoutAStrategy(t *testing.T) {
@@ -17,8 +17,9 @@ func TestFailedRenewalNeedsActionWithoutAStrategy(t *testing.T) {
 		tree := readTree(t, "objects/ready.yaml", original)
 		record := fmt.Sprintf(`{"id": "0123456789", "change": "0123456789", "step": "RolledBack", "since": "2026-01-02T03:04:05Z", %s}`, change)
 		tree.Machines[0].Annotations = map[string]string{inplace.RecordAnnotation: record}
-		stop := metav1.Condition{Type: clusterv1.RollingOutCondition, Message: inplace.RetryAnnotation + "=0123456789"}
-		if got := isCurrentStop(tree, find(t, tree, "KubeadmControlPlane/demo-control-plane"), stop); got != want {
+		failed := facts.Subject{Kind: clusterv1.MachineKind, Name: tree.Machines[0].Name}
+		stop := outcomes.New("kubeadmcontrolplane", outcomes.Blocked, failed, clusterv1.InPlaceUpdateFailedReason, "")
+		if got := !hasReacted(tree, Problem{Object: find(t, tree, "KubeadmControlPlane/demo-control-plane"), Outcome: stop}); got != want {
 			t.Errorf("%s: needs action: %t", change, got)
 		}
 	}

@@ -105,6 +105,10 @@ func machineOf(tree clustertree.Tree, object clustertree.Object) *clusterv1.Mach
 		}
 		name = owner.Name
 	}
+	return machineNamed(tree, name)
+}
+
+func machineNamed(tree clustertree.Tree, name string) *clusterv1.Machine {
 	if i := slices.IndexFunc(tree.Machines, func(m clusterv1.Machine) bool { return m.Name == name }); i >= 0 {
 		return &tree.Machines[i]
 	}

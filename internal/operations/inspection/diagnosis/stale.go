@@ -4,7 +4,6 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -38,7 +37,8 @@ func (a analysis) current(start clustertree.Object, chain Chain) Chain {
 	case root.Condition.Type == clusterv1.EtcdQuorumLostCondition:
 		for _, fault := range a.faults(analysis.brokenPart, analysis.failedHost) {
 			// etcd may well work, or return with a renewal, and a recovery would lose writes.
-			if strings.Contains(fault.Condition.Message, hosts.OfJump) || strings.HasPrefix(fault.Condition.Message, healing.Expired) {
+			if repair := healing.RecordOf(fault); hosts.JumpHostFails.Holds(fault.Facts) || fault.Condition.Reason == healing.ExpiredReason ||
+				repair.Active() && repair.Renews {
 				return Chain{Problems: []Problem{fault}}
 			}
 			chain.Problems[len(chain.Problems)-1].Condition.Message += "\n" + CauseText(fault)
@@ -110,7 +110,7 @@ func (a analysis) deeperCauses(start clustertree.Object, root Problem) []Problem
 
 // holdsRepair reports whether a root cause only asks to give up the volumes of a failed Machine.
 func (a analysis) holdsRepair(root, fault Problem) bool {
-	held := HeldMachine(a.Tree, root.Condition)
+	held := HeldMachine(a.Tree, root)
 	return held != nil && held == machineOf(a.Tree, fault.Object)
 }
 
@@ -163,7 +163,8 @@ func (a analysis) redirect(chain Chain, path []Problem) Chain {
 		return slices.ContainsFunc(path, func(p Problem) bool { return p.String() == name })
 	}
 	next.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, isOnPath)
-	if root := chain.root(); root.NeedsAction && !comesFromWorkload(root) && !a.holdsRepair(root, next.root()) {
+	if root := chain.root(); root.NeedsAction && !comesFromWorkload(root) && !a.holdsRepair(root, next.root()) &&
+		root.Condition.Reason != next.root().Condition.Reason {
 		next.displaced = &root
 	}
 	return next

@@ -4,25 +4,24 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/inplace/route"
-	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
-	"github.com/slipway-project/slipway/internal/model/objects/effective"
-	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
+const updateController = "machineupdate"
+
 // UpdateStopped reports whether the rollout in place of a control plane or MachineDeployment waits for a user.
 func UpdateStopped(tree clustertree.Tree, owner clustertree.Object) bool {
-	rollout := conditions.Find(owner.Conditions, clusterv1.RollingOutCondition)
-	return rollout != nil && AsksAboutUpdate(*rollout) && isCurrentStop(tree, owner, *rollout)
+	return slices.ContainsFunc(WithoutOutdated(tree, analysis{tree}.stopped(owner), nil), func(p Problem) bool {
+		return p.NeedsAction && (inplace.NeedsNewMachines.Holds(p.Facts) || StoppedMachine(tree, p) != nil)
+	})
 }
 
 // invalidStrategies warns before the next rollout, at which the controllers would report the mistake.
@@ -37,45 +36,6 @@ func invalidStrategies(tree clustertree.Tree, object clustertree.Object) (warnin
 		}
 	}
 	return warnings
-}
-
-// AsksAboutUpdate recognizes a stop by its advice: the reason of RollingOut is always the same, and events expire. The condition of a
-// Machine does not count, because its owner may replace it, or have a corrected spec.
-func AsksAboutUpdate(condition metav1.Condition) bool {
-	return condition.Type == clusterv1.RollingOutCondition &&
-		(strings.Contains(condition.Message, inplace.RetryAnnotation+"=") || strings.Contains(condition.Message, inplace.StrategyAnnotation+"="))
-}
-
-// isCurrentStop is false if the user has reacted, and the controllers have not yet.
-func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition metav1.Condition) bool {
-	strategy, _ := inplace.StrategyOf(owner)
-	machine := StoppedMachine(tree, condition)
-	// Hosts get new certificates in place without a strategy.
-	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && effective.Of(owner).UpdateStrategy.Value == ""
-	switch {
-	case owner.Kind == clusterv1.ClusterKind: // it repeats its parts with a delay, and they may have another strategy
-		return false
-	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
-		return false
-	case awaitsTopology(tree, owner), tree.Cluster != nil && settings.AwaitedStrategy(tree.Settings, tree.Cluster, owner) != "":
-		return false
-	case !strings.Contains(condition.Message, inplace.RetryAnnotation+"="):
-		return strategy == inplace.Only
-	}
-	deployment, ofWorkers := owner.Object.(*clusterv1.MachineDeployment)
-	// A MachineDeployment repeats the report of its MachineSet, which takes a corrected template first.
-	corrected := ofWorkers && !slices.ContainsFunc(tree.MachineSetsOf(deployment), func(set clusterv1.MachineSet) bool {
-		return machines.EqualTemplates(set.Spec.Template, deployment.Spec.Template) && set.Status.ObservedGeneration >= set.Generation
-	})
-	if machine == nil {
-		return false
-	}
-	record := inplace.RecordOf(machine)
-	return (record.Active() || !corrected) && machine.Annotations[inplace.RetryAnnotation] != record.ID
-}
-
-func isForCertificates(record inplace.Record) bool {
-	return record.Renew || record.Fields == route.NamesField
 }
 
 // awaitsTopology reports whether a correction in the topology may not have reached an object yet.
@@ -109,11 +69,20 @@ func updateOf(object clustertree.Object) *metav1.Condition {
 }
 
 // StoppedMachine returns the Machine whose update a problem asks to repeat; nil if there is none.
-func StoppedMachine(tree clustertree.Tree, condition metav1.Condition) *clusterv1.Machine {
-	for i := range tree.Machines {
-		if id := inplace.RecordOf(&tree.Machines[i]).ID; id != "" && strings.Contains(condition.Message, inplace.RetryAnnotation+"="+id) {
-			return &tree.Machines[i]
-		}
+func StoppedMachine(tree clustertree.Tree, p Problem) *clusterv1.Machine {
+	name := p.Outcome.Awaited.Name
+	if p.Kind == clusterv1.MachineKind && (p.Condition.Type == clusterv1.UpdatingCondition || p.Outcome.Controller == updateController) {
+		name = p.GetName()
+	} else if p.Outcome.Reason != clusterv1.InPlaceUpdateFailedReason {
+		return nil
+	}
+	machine := machineNamed(tree, name)
+	if machine == nil {
+		return nil
+	}
+	record, step := inplace.RecordOf(machine), outcomes.Of(machine.Status.Conditions, updateController)
+	if record.Ended() || record.Step == inplace.Unknown || record.Active() && step != nil && step.State == outcomes.Blocked {
+		return machine
 	}
 	return nil
 }
@@ -124,7 +93,7 @@ func (a analysis) refusesCorrection(owner clustertree.Object) bool {
 		if owner.Kind == clustertree.ClusterKind.Kind {
 			return TopologyFailed(p.Condition)
 		}
-		return p.NeedsAction && p.Condition.Type == clusterv1.RollingOutCondition && StoppedMachine(a.Tree, p.Condition) == nil
+		return p.NeedsAction && p.Outcome.Reason == inplace.NotPossibleReason
 	}) && a.hasFailedUpdate(owner)
 }
 

@@ -3,52 +3,38 @@
 package diagnosis
 
 import (
-	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
-// HeldMachine returns the Machine for whose local volumes a condition asks for consent; nil if there is none, or if it has the consent.
-func HeldMachine(tree clustertree.Tree, condition metav1.Condition) *clusterv1.Machine {
-	name := volumes.AskedFor(condition.Message)
-	if name == "" {
-		return nil
-	}
-	for i := range tree.Machines {
-		if machine := &tree.Machines[i]; machine.Name == name && volumes.Held(machine) {
-			return machine
-		}
+// HeldMachine returns the Machine for whose local volumes a problem asks for consent; nil if there is none, or if it has the consent.
+func HeldMachine(tree clustertree.Tree, p Problem) *clusterv1.Machine {
+	if machine := machineNamed(tree, askedFor(tree, p)); machine != nil && volumes.Held(machine) {
+		return machine
 	}
 	return nil
 }
 
-// asksForConsent leaves out conditions that repeat the messages of other objects. A MachinePool has only that of its provider.
-func asksForConsent(object clustertree.Object, condition metav1.Condition) bool {
-	if object.Kind == clusterv1.ClusterKind || volumes.AskedFor(condition.Message) == "" || AsksAboutUpdate(condition) {
-		return false
+// askedFor also covers a failed Machine, whose owner has the reason for which it is not replaced.
+func askedFor(tree clustertree.Tree, p Problem) string {
+	if p.Outcome.State == outcomes.Blocked && (p.Outcome.Reason == volumes.AtRiskReason || volumes.AwaitsConsent.Holds(p.Facts)) {
+		return p.Outcome.Awaited.Name
 	}
-	return slices.Contains([]string{
-		clusterv1.RollingOutCondition, clusterv1.ScalingDownCondition, clusterv1.DeletingCondition, clusterv1.OwnerRemediatedCondition,
-		clusterv1.InfrastructureReadyCondition,
-	}, condition.Type)
-}
-
-// awaitsConsent is false if the user has reacted, and the controllers have not yet.
-func awaitsConsent(tree clustertree.Tree, object clustertree.Object, condition metav1.Condition) bool {
-	if owner := tree.ControllerOf(object); owner != nil && object.Kind == clusterv1.MachineSetKind {
-		object = *owner
+	answer := withStatus(p.Object, clusterv1.OwnerRemediatedCondition, metav1.ConditionFalse)
+	if answer == nil || p.Condition.Type != answer.Type && p.Condition.Type != clusterv1.HealthCheckSucceededCondition {
+		return ""
 	}
-	strategy, _ := inplace.StrategyOf(object)
-	followed := strategy != inplace.Replace && strings.Contains(condition.Message, string(volumes.UpdateInPlace))
-	return HeldMachine(tree, condition) != nil && !followed && notObserved(object) == nil && !awaitsTopology(tree, object)
+	if answer.Reason == volumes.AtRiskReason || tree.ControlPlane != nil && volumes.AskedFor(tree.ControlPlane.Conditions()) == p.GetName() {
+		return p.GetName()
+	}
+	return ""
 }
 
 // usualOutage is the time for which a move, a restore or a backup may keep Pods stopped before that is a failure.

@@ -21,7 +21,7 @@ import (
 // Warnings returns the problems of an object that remain until a user acts, although it may be ready now.
 func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	warnings := slices.Concat(controlPlaneWarnings(tree, object), unhealthyHosts(tree, object), blockedCharts(tree, object))
-	warnings = slices.Concat(warnings, StoppedReboots(object), settingWarnings(tree, object), refusedServices(object))
+	warnings = slices.Concat(warnings, settingWarnings(tree, object), refusedServices(object))
 	if ignored := withStatus(object, clusterv1.FieldsIgnoredCondition, metav1.ConditionTrue); ignored != nil {
 		warnings = append(warnings, Problem{Object: object, Condition: *ignored, NeedsAction: true})
 	}

@@ -14,7 +14,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
-	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -38,9 +37,10 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		edited      = "KubeadmControlPlane/demo MachinesUpToDate False TemplateChanged"
 		failed      = "Machine/a HealthCheckSucceeded False UnhealthyNode"
 		damaged     = "Machine/a PartsHealthy False EtcdMemberDamaged bad page"
+		repairHeld  = "Machine/a slipway.dev/PartRepairHeld True "
 		gaveUp      = "Machine/a @" + healing.RecordAnnotation + ` {"id":1,"step":"Failed","started":true,"since":"2026-11-26T11:59:00Z"}`
 	)
-	held := unready("a", volume, failed, "Machine/a OwnerRemediated False VolumesAtRisk run: slipway volume discard a -n default")
+	held := unready("a", volume, failed, "Machine/a OwnerRemediated False VolumesAtRisk")
 	with := func(list []string, more ...string) []string { return slices.Concat(list, more) }
 	var webhook []string
 	for _, c := range (podadmission.Webhook{Name: "all.example.com", Kind: podadmission.Validating, Configuration: "policy"}).Refusal() {
@@ -59,8 +59,8 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"scheduler":            {[]string{"Machine/a SchedulerPodHealthy False Failed exits"}, "^Scheduler of Node node-a", "repair machine a cure", ""},
 		"member with volume":   {with(held, member), "^the etcd member", "repair machine a cure.*discard", ""},
 		"damaged member":       {with(held, silent, lost, damaged), "^bad page", "cure", "lose-data"},
-		"rebuild refused":      {with(held, damaged+healing.Refused+"a mount point"), "^bad page", "logs.*discard", "cure"},
-		"no majority":          {with(held, damaged+healing.Refused+healing.NoMajority), "^bad page", "recover", "lose-data"},
+		"rebuild refused":      {with(held, damaged, repairHeld+healing.Refused), "^bad page", "logs.*discard", "cure"},
+		"no majority":          {with(held, damaged, repairHeld+healing.NoMajority), "^bad page", "recover", "lose-data"},
 		"rebuild failed":       {with(held, damaged, gaveUp), "^bad page", "repair machine a cure.*discard", ""},
 		"restart failed":       {[]string{member, gaveUp}, "^the etcd member", "repair machine a --rebuild-etcd cure", "lose-data"},
 		"earlier failure":      {[]string{member, strings.Replace(gaveUp, "T11", "T10", 1)}, "^the etcd member", "repair machine a cure", "rebuild"},
@@ -70,10 +70,13 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"no quorum to delete":  {with(held, unready("b", silent, off)...), "^Host server-a", "host check", "lose-data"},
 		"protected":            {with(held, silent, off, "Machine/a @"+clusterv1.DeletionProtectionAnnotation+" true"), "", "protection-'? manual.*delete", ""},
 		"quorum lost":          {[]string{lost, off, "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^[^|]*Host server-a", "recover", "delete"},
-		"jump host lost":       {[]string{lost, off + hosts.OfJump + "off", "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^Host.*jump", "host check", "recover"},
+		"jump host lost": {
+			[]string{lost, off, "HostMachine/a slipway.dev/JumpHostFails True JumpHostFails", "Cluster/demo EtcdQuorumLost True QuorumLost"},
+			"^Host server-a", "host check", "recover",
+		},
 		"expired certificates": {
 			[]string{
-				lost, "Machine/a PartsHealthy False CertificatesExpired " + healing.Expired + healing.OnRequest + "x",
+				lost, "Machine/a PartsHealthy False CertificatesExpired its certificates have expired", repairHeld + healing.OnRequest,
 				"Cluster/demo EtcdQuorumLost True QuorumLost",
 			},
 			"^its certificates have expired", "repair machine a", "recover",

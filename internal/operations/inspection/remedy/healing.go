@@ -3,8 +3,6 @@
 package remedy
 
 import (
-	"strings"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
@@ -24,18 +22,19 @@ func (a Advisor) forParts(cause diagnosis.Problem) []Suggestion {
 		return nil
 	}
 	command := repairMachine(cause.GetNamespace(), cause.GetName())
-	switch _, refusal, refused := strings.Cut(cause.Condition.Message, healing.Refused); {
+	switch held, _ := healing.Held.First(cause.Facts); {
 	case cause.Condition.Reason == healing.RepairingReason:
 		return []Suggestion{advice("follow its repair:"), command}
-	case !refused:
+	case held.Reason == "" || held.Reason == healing.OnRequest:
 		return []Suggestion{advice("repair it; the machine and its volumes stay:"), command}
-	case strings.HasPrefix(refusal, healing.NoMajority) && a.Tree.Cluster != nil:
+	case held.Reason == healing.NoMajority && a.Tree.Cluster != nil:
 		return []Suggestion{
 			advice("delete no Machine, and bring the other control planes back first. If there are none, or they are damaged too, see the ways to recover:"),
 			run("slipway recover cluster %s%s --dry-run", a.Tree.Cluster.Name, operations.NamespaceFlag(cause.GetNamespace())),
 		}
 	default:
-		return []Suggestion{advice(refusal + ". If the machine does not recover after that, run " + command.Text), machineLogs(cause.GetNamespace(), cause.GetName())}
+		return []Suggestion{advice("remove the obstacle to its repair. If the machine does not recover after that, run " + command.Text),
+			machineLogs(cause.GetNamespace(), cause.GetName())}
 	}
 }
 
@@ -43,7 +42,7 @@ func (a Advisor) forParts(cause diagnosis.Problem) []Suggestion {
 func (a Advisor) tryRepair(cause diagnosis.Problem) []Suggestion {
 	name, condition := cause.GetName(), cause.Condition
 	owner := metav1.GetControllerOf(cause)
-	stopped := cause.Kind == hostsv1.HostMachineKind && owner != nil && strings.Contains(condition.Message, hosts.ServicesStopped)
+	stopped := owner != nil && condition.Type == hostsv1.HostHealthyCondition && hosts.ServicesStopped.Holds(cause.Facts)
 	silent := condition.Status == metav1.ConditionUnknown && (condition.Type == clusterv1.NodeReadyCondition || condition.Type == clusterv1.NodeHealthyCondition)
 	crashed := componentPods[condition.Type] != "" && (condition.Reason == controlplanev1.FailedReason || condition.Reason == controlplanev1.NotHealthyReason ||
 		condition.Reason == controlplanev1.ProvisioningReason && diagnosis.FailedMachine(a.Tree, cause) != nil)
@@ -76,8 +75,9 @@ func failedDuring(repair healing.Record, fault metav1.Condition) bool {
 // partMayRecover is false if the repair has failed, or is refused. A full disk and a lost majority are no reasons to give a machine up.
 func partMayRecover(cause diagnosis.Problem) bool {
 	c := cause.Condition
-	return c.Type == healing.Condition && (c.Reason == healing.DiskFullReason || strings.Contains(c.Message, healing.NoMajority) ||
-		!strings.Contains(c.Message, healing.Refused) && !failedDuring(healing.RecordOf(cause), c))
+	held, _ := healing.Held.First(cause.Facts)
+	return c.Type == healing.Condition && (c.Reason == healing.DiskFullReason || held.Reason == healing.NoMajority ||
+		held.Reason != healing.Refused && !failedDuring(healing.RecordOf(cause), c))
 }
 
 func repairMachine(namespace, name string) Suggestion {

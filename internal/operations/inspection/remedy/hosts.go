@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -24,15 +23,15 @@ import (
 
 func (Advisor) forNoHost(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
-	if strings.Contains(cause.Condition.Message, hosts.FixedControlPlane) {
+	if hosts.EndpointHostTaken.Holds(cause.Facts) {
 		return []Suggestion{
 			advice("another Host does not help: keep one control plane, and update it in place as docs/guides/in-place.md describes"),
 			advice("if its Machine was deleted, see docs/guides/hosts.md#without-an-endpoint"),
 		}
 	}
 	steps := []Suggestion{advice("the machine takes the next Host that is free and fits; add one:"), run("slipway host add USER@ADDRESS --key FILE%s", namespace)}
-	if strings.Contains(cause.Condition.Message, "slipway host release") {
-		steps = append(steps, advice("or clean a quarantined one:"), run("slipway host release NAME%s", namespace))
+	if quarantined := cause.Outcome.Awaited.Name; quarantined != "" {
+		steps = append(steps, advice("or clean a quarantined one:"), run("slipway host release %s%s", quarantined, namespace))
 	}
 	return append(steps, advice("or solve the findings of the others:"), run("slipway host check%s", namespace))
 }

@@ -17,14 +17,18 @@ import (
 func (a Advisor) forHostCare(cause diagnosis.Problem) []Suggestion {
 	record, namespace := hostcare.RecordOf(cause), operations.NamespaceFlag(cause.GetNamespace())
 	switch {
+	case cause.Condition.Reason == hostcare.StoppedReason && hostcare.RunOf(cause).Stopped != "": // the stop outlasts the Machine that has failed
+		record.Step = hostcare.Failed
 	case cause.Condition.Type != clusterv1.UpdatingCondition || record.Step == "" || a.Tree.Cluster == nil:
 		return nil
+	}
+	switch {
 	case record.Step == hostcare.Unknown:
 		return []Suggestion{advice("check that its host works, and remove the record:"),
 			{Text: records.Repair(kubectlResource(cause.Object), cause, hostcare.RecordAnnotation+"-"), Command: true}}
 	case record.Step == hostcare.Draining:
 		steps := a.forBlockedDrain(cause)
-		if _, asks := drains.Offered(cause.Condition.Message); asks {
+		if _, asks := drains.Offered(cause.Outcomes); asks {
 			steps = append(steps, advice("or keep it running, and return the host to service:"),
 				Suggestion{Text: record.EndCommand(client.ObjectKeyFromObject(a.Tree.Cluster)), Command: true})
 		}
@@ -43,8 +47,8 @@ func (a Advisor) forHostCare(cause diagnosis.Problem) []Suggestion {
 }
 
 func (a Advisor) forBlockedDrain(cause diagnosis.Problem) []Suggestion {
-	if pod, asks := drains.Offered(cause.Condition.Message); asks {
-		return append([]Suggestion{advice("stop Pod " + pod.String() + " in spite of its budget; with a local volume, it cannot start on another node:")},
+	if pod, asks := drains.Offered(cause.Outcomes); asks {
+		return append([]Suggestion{advice("stop " + pod.String() + " in spite of its budget; with a local volume, it cannot start on another node:")},
 			a.runInWorkload(drains.StopArguments, pod.Name, pod.Namespace)...)
 	}
 	return append([]Suggestion{advice("the pods above must leave the node first; often a PodDisruptionBudget prevents that:")},

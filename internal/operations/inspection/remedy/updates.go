@@ -21,13 +21,13 @@ import (
 
 // forUpdate handles updates in place; nil for other causes. Users choose them to keep data, so it suggests no deletion.
 func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
-	if machine := diagnosis.StoppedMachine(a.Tree, cause.Condition); machine != nil {
+	if machine := diagnosis.StoppedMachine(a.Tree, cause); machine != nil {
 		return a.forStoppedMachine(machine)
 	}
-	if cause.NeedsAction && strings.Contains(cause.Condition.Message, inplace.StrategyAnnotation) && cause.Condition.Type == clusterv1.RollingOutCondition {
-		if _, invalid := inplace.StrategyOf(a.userManagedObject(cause.Object)); invalid != nil {
-			return []Suggestion{advice("correct the annotation that the root cause names:"), a.editSpec(cause.Object)}
-		}
+	if _, invalid := inplace.StrategyOf(a.userManagedObject(cause.Object)); invalid != nil && cause.Outcome.Reason == inplace.NotPossibleReason {
+		return []Suggestion{advice("correct the annotation that the root cause names:"), a.editSpec(cause.Object)}
+	}
+	if cause.NeedsAction && inplace.NeedsNewMachines.Holds(cause.Facts) {
 		if held := a.heldMachineOf(cause.Object); held != nil { // another strategy alone would only wait for the volumes
 			return []Suggestion{
 				advice("undo the change, which keeps the local volumes:"), a.editSpec(cause.Object),
@@ -67,7 +67,7 @@ func (a Advisor) forStoppedMachine(machine *clusterv1.Machine) []Suggestion {
 	// No health check replaces a Machine that was not rolled back, and no update reaches a lost one. A machine that answers
 	// reports its failure before the time is over.
 	ready := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition)
-	timedOut := record.Step == inplace.Failed && strings.Contains(record.Problem, " took more than ")
+	timedOut := record.Step == inplace.Failed && record.TimedOut
 	silent := ready != nil && ready.Reason == clusterv1.NodeReadyUnknownReason
 	if timedOut && silent {
 		steps = append(steps, advice("it is silent; only if its host is lost, replace it:"), deleteMachine(machine.Namespace, machine.Name))

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -35,20 +34,20 @@ func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("see the progress and the problems of the tasks:"),
 			run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
 	}
-	machine := diagnosis.HeldMachine(a.Tree, cause.Condition)
-	if machine == nil || diagnosis.AsksAboutUpdate(cause.Condition) {
+	machine := diagnosis.HeldMachine(a.Tree, cause)
+	if machine == nil || diagnosis.StoppedMachine(a.Tree, cause) != nil {
 		return nil
 	}
 	namespace, host := operations.NamespaceFlag(machine.Namespace), a.Tree.HostOf(machine.Name)
 	steps := []Suggestion{advice("see the volumes of all Machines:"), run("slipway volume list %s%s", machine.Spec.ClusterName, namespace)}
-	switch message := cause.Condition.Message; {
-	case strings.Contains(message, string(volumes.UpdateInPlace)):
+	switch {
+	case volumes.KeptInPlace.Holds(cause.Facts):
 		if obstacle := a.workerObstacle(machine); obstacle != "" {
 			steps = append(steps, advice("to keep the data, undo the change; no update in place is possible, because "+obstacle+":"), a.editSpec(cause.Object))
 		} else {
 			steps = append(steps, advice("keep the data with an update in place:"), a.setStrategy(cause.Object, inplace.Only))
 		}
-	case strings.Contains(message, string(volumes.RepairHost)) && host != "":
+	case machines.AwaitsRemediation(machine) && host != "":
 		steps = append(steps, advice("to keep the data, switch the host on, or solve its findings:"), run("slipway host check %s%s", host, namespace))
 	}
 	steps = append(steps, a.moves(machine)...)
@@ -95,7 +94,7 @@ func (a Advisor) moves(machine *clusterv1.Machine) []Suggestion {
 
 // withBackups offers the newest backups of a dead machine's volumes: after the ways to repair it, and before the ways that give the data up.
 func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Suggestion {
-	machine := cmp.Or(diagnosis.FailedMachine(a.Tree, cause), diagnosis.HeldMachine(a.Tree, cause.Condition))
+	machine := cmp.Or(diagnosis.FailedMachine(a.Tree, cause), diagnosis.HeldMachine(a.Tree, cause))
 	if machine == nil || volumes.Answers(machine) {
 		return steps
 	}

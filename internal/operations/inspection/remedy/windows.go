@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -17,7 +19,7 @@ import (
 
 func (a Advisor) forWindow(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
-	if !cause.IsHeld() && !machines.AwaitsUpgrade(cause.Condition) || a.Tree.Cluster == nil {
+	if !cause.IsHeld() && !a.awaitsUpgrade(cause.Object) || a.Tree.Cluster == nil {
 		return nil
 	}
 	return []Suggestion{
@@ -26,9 +28,17 @@ func (a Advisor) forWindow(cause diagnosis.Problem) []Suggestion {
 	}
 }
 
+// awaitsUpgrade includes a failed Machine whose owner waits.
+func (a Advisor) awaitsUpgrade(object clustertree.Object) bool {
+	if machine, isMachine := object.Object.(*clusterv1.Machine); isMachine && machines.AwaitsRemediation(machine) {
+		object = ptr.Deref(a.Tree.ControllerOf(object), object)
+	}
+	return machines.AwaitsUpgrade.Holds(object.Facts)
+}
+
 // windowNotes name the window and the pending patch version of a Cluster.
 func (a Advisor) windowNotes(start clustertree.Object, e Explanation) (notes []string) {
-	if slices.ContainsFunc(start.Conditions, machines.AwaitsUpgrade) && a.Tree.Cluster != nil {
+	if (a.awaitsUpgrade(start) || start.Kind == clusterv1.ClusterKind && slices.ContainsFunc(a.Tree.Objects(), a.awaitsUpgrade)) && a.Tree.Cluster != nil {
 		notes = append(notes, "Repairs and new workers wait for the rest of an upgrade. To continue it now: "+windows.OverrideCommand(a.Tree.Cluster))
 	}
 	if start.Kind != clusterv1.ClusterKind {

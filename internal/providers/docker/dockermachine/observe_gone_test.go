@@ -71,9 +71,8 @@ func TestProofOfDeletion(t *testing.T) {
 		if err := (&observer{}).observeContainer(t.Context(), nil, engineWithControlPlanes(t, test.controlPlanes), &s); err != nil {
 			t.Fatal(err)
 		}
-		ready := conditions.Find(Plan(s).Status.Conditions, clusterv1.ReadyCondition)
-		firstLine, _, _ := strings.Cut(ready.Message, "\n")
-		if strings.Contains(firstLine, machines.GoneClause) != test.want || ready.Reason != clusterv1.NotReadyReason {
+		all := Plan(s).Status.Conditions
+		if ready := conditions.Find(all, clusterv1.ReadyCondition); machines.Gone.Holds(all) != test.want || ready.Reason != clusterv1.NotReadyReason {
 			t.Errorf("%s: got %+v; want proof: %t", name, ready, test.want)
 		}
 	}

@@ -21,6 +21,8 @@ import (
 // kubeadmServiceNetwork is kubeadm's default.
 const kubeadmServiceNetwork = "10.96.0.0/12"
 
+const containerDeletedReason, goneClause = "ContainerDeleted", ", so the machine cannot return"
+
 // planContainer creates and starts the machine's container. It is ready when the container runs and the DockerMachine
 // has its provider ID.
 func planContainer(s state) (decided plan.Decision, ready bool) {
@@ -30,9 +32,9 @@ func planContainer(s state) (decided plan.Decision, ready bool) {
 	case s.DockerMachine.Spec.ProviderID != "" && missing && !taken:
 		deleted := fmt.Sprintf("the container of machine %s was deleted", s.DockerMachine.Name)
 		if s.Gone {
-			deleted += machines.GoneClause
+			deleted += goneClause
 		}
-		return plan.Block("ContainerDeleted", fmt.Sprintf("%s; delete Machine %s to replace it", deleted, s.Machine.Name)), false
+		return plan.Block(containerDeletedReason, fmt.Sprintf("%s; delete Machine %s to replace it", deleted, s.Machine.Name)), false
 	case (missing || s.container.NeverStarted()) && !taken && s.Diagnosis.Value.Cause != "":
 		// There is an event for a new image, but none for a raised kernel limit.
 		blocked := plan.Block(s.Diagnosis.Value.Reason, s.Diagnosis.Value.Cause).RecheckAt(s.Now.Add(bootRecheck))

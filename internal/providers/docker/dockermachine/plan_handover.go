@@ -5,15 +5,13 @@ package dockermachine
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/quorum"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
@@ -96,10 +94,8 @@ func waitForLoadBalancer(s state) plan.Decision {
 // routingProblem reports whether the load balancer will not remove the machine until the user acts, and why.
 func routingProblem(s state) (problem string, blocked bool) {
 	if s.DockerCluster != nil {
-		available := conditions.Find(s.DockerCluster.Status.Conditions, infrav1.LoadBalancerAvailableCondition)
-		// The controller sets no message while it is changing the load balancer itself.
-		if available != nil && available.Status == metav1.ConditionFalse && available.Message != "" {
-			return fmt.Sprintf("%s %s is blocked: %s", s.Kinds.ClusterGVK().Kind, s.DockerCluster.Name, available.Message), true
+		if block := outcomes.BlockIn(s.DockerCluster.Status.Conditions); block != nil {
+			return fmt.Sprintf("%s %s is blocked: %s", s.Kinds.ClusterGVK().Kind, s.DockerCluster.Name, block.Message), true
 		}
 	}
 	if slices.ContainsFunc(s.Successors, bootstrapped) {
@@ -108,9 +104,8 @@ func routingProblem(s state) (problem string, blocked bool) {
 	// The load balancer routes only to machines that completed their bootstrap.
 	for _, successor := range s.Successors {
 		completed := conditions.Find(successor.Status.Conditions, infrav1.BootstrapCompletedCondition)
-		if completed != nil && completed.Reason == infrav1.FailedReason {
-			cause, _, _ := strings.Cut(completed.Message, "\n") // the remaining lines are output
-			return fmt.Sprintf("the bootstrap of %s %s, which would replace it, failed: %s", s.kind.Kind, successor.Name, cause), true
+		if block := outcomes.BlockIn(successor.Status.Conditions); block != nil && completed != nil && completed.Reason == infrav1.FailedReason {
+			return fmt.Sprintf("the bootstrap of %s %s, which would replace it, failed: %s", s.kind.Kind, successor.Name, block.Message), true
 		}
 	}
 	return "", false

@@ -13,6 +13,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
@@ -67,8 +68,11 @@ func updateConditions(s state, outcome plan.Outcome) []metav1.Condition {
 	}
 	ready := conditions.Summary(clusterv1.ReadyCondition,
 		conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason}, parts...)
-	ready = machines.WithIgnoredFields(ready, bootstrap.Message)
-	return conditions.Update(s.DockerMachine.Status.Conditions, s.DockerMachine.Generation, s.Now, append([]metav1.Condition{ready}, next...)...)
+	if s.Gone && container.Status == metav1.ConditionFalse && (outcome.Reason == containerDeletedReason || s.Machine != nil && machines.Deleting(s.Machine)) {
+		next = append(next, machines.Gone.Condition(facts.Subject{}, "")) // also a drain needs the proof
+	}
+	return conditions.Update(s.DockerMachine.Status.Conditions, s.DockerMachine.Generation, s.Now,
+		append(machines.WithIgnoredFields(ready, bootstrap.Message), next...)...)
 }
 
 func bootstrapSucceeded(s state) bool { return s.bootstrapped || s.phase == cloudconfig.Succeeded }
@@ -84,8 +88,8 @@ func containerProvisionedCondition(s state, outcome plan.Outcome) metav1.Conditi
 		return conditions.False(conditionType, s.LastFailure.Reason, s.LastFailure.Message)
 	case !s.Container.OK():
 		return conditions.Unknown(conditionType, "ContainerEngineUnavailable", s.Container.Err)
-	case s.Gone && s.Machine != nil && machines.Deleting(s.Machine): // its drain needs the proof
-		return conditions.False(conditionType, outcome.Reason, "its container was deleted"+machines.GoneClause)
+	case s.Gone && s.Machine != nil && machines.Deleting(s.Machine):
+		return conditions.False(conditionType, outcome.Reason, "its container was deleted"+goneClause)
 	case !s.running:
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	}

@@ -80,7 +80,16 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 
 // report is the decision for a Host that needs no action.
 func report(s Snapshot, found []hostsv1.Finding, reason string) plan.Decision {
-	if problem := s.Inspection.Problem; problem != nil {
+	reachable := conditions.Find(s.Host.Status.Conditions, hostsv1.ReachableCondition)
+	mayReboot := s.Host.Spec.Claim != nil && reachable != nil &&
+		(reachable.Status == metav1.ConditionTrue || s.Now.Sub(reachable.LastTransitionTime.Time) < hosts.RebootPatience)
+	switch problem := s.Inspection.Problem; {
+	case problem == nil:
+	case problem.Reason == hostsv1.HostUnreachableReason && metav1.HasAnnotation(s.Host.ObjectMeta, hostsv1.MaintenanceAnnotation):
+		return plan.Wait(problem.Reason, problem.Error()).AsPlanned()
+	case problem.Reason == hostsv1.HostUnreachableReason && mayReboot:
+		return plan.Wait(problem.Reason, problem.Error())
+	default:
 		return plan.Block(problem.Reason, problem.Error())
 	}
 	if errors := hosts.Errors(found); errors != "" {

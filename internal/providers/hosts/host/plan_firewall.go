@@ -93,8 +93,8 @@ func trafficFindings(s Snapshot) []hostsv1.Finding {
 			Message: "the endpoint's name cannot be led to the API servers: " + s.LastFailure.Message, Remedy: "correct that on the host"})
 	}
 	if s.LastFailure.OfOperation(operations.SetFirewall{}) {
-		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError,
-			Message: hosts.RulesNotWritten + s.LastFailure.Message, Remedy: "correct that on the host"})
+		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Cause: hostsv1.CauseRulesNotWritten, Severity: hostsv1.SeverityError,
+			Message: "the rules for the cluster cannot be written: " + s.LastFailure.Message, Remedy: "correct that on the host"})
 	}
 	return found
 }

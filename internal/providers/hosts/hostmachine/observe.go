@@ -39,6 +39,8 @@ type Snapshot struct {
 	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no provider ID, and Hosts also with Repair.
 	Hosts    []hostsv1.Host
 	Siblings []hostsv1.HostMachine
+	// Machines are those of the cluster. They are read while the machine has not chosen a Host.
+	Machines []clusterv1.Machine
 	// OtherClusters are read with Hosts, some of which may be their endpoints.
 	OtherClusters []hostsv1.HostCluster
 	// OtherControlPlanes counts the other control planes that serve, and OtherVersions are the sorted versions of control planes whose
@@ -162,6 +164,11 @@ func observeHosts(ctx context.Context, reader engine.Reader, s *Snapshot) (err e
 	err = cmp.Or(reader.List(ctx, all, client.InNamespace(namespace)), reader.List(ctx, siblings, client.InNamespace(namespace)))
 	s.Hosts, s.Siblings = all.Items, siblings.Items
 	slices.SortFunc(s.Hosts, func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
+	if err == nil && s.Machine != nil && s.HostMachine.Spec.Claim == nil {
+		list := &clusterv1.MachineList{}
+		err = reader.List(ctx, list, inCluster(namespace, s.Machine.Spec.ClusterName)...)
+		s.Machines = list.Items
+	}
 	return cmp.Or(err, observeOtherClusters(ctx, reader, s))
 }
 

@@ -61,7 +61,7 @@ func decide(s Snapshot) plan.Decision {
 	case s.HostMachine.Spec.Claim == nil:
 		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf("spec.providerID is set without spec.claim; delete Machine %s to replace it", s.Machine.Name))
 	case hostForgotClaim(s) && s.Problem != nil:
-		return plan.Block(s.Problem.Reason, fmt.Sprintf("Host %s: %s", s.Host.Name, s.Problem)).RecheckAt(s.Now.Add(time.Minute))
+		return withoutAnswer(s, fmt.Sprintf("Host %s: %s", s.Host.Name, s.Problem)).RecheckAt(s.Now.Add(time.Minute))
 	// A claim file without an installation may come from a command that arrived after a release. The bootstrap would then run twice.
 	case hostForgotClaim(s) && (s.Progress == nil || s.Progress.Installed):
 		return plan.Act("Claiming", "", claimHost(s, s.Host, s.HostMachine.Spec.Claim.ID, "the host has recorded its assignment to the machine"))

@@ -75,7 +75,7 @@ func choose(s Snapshot) plan.Decision {
 	host := need(s).Among(s.Hosts).Choose(candidates, peers, fmt.Sprintf("%s.%d", s.HostMachine.UID, s.HostMachine.Generation))
 	if host == nil {
 		// A sibling that gives up its choice causes no event for this machine.
-		return plan.Block(hostsv1.NoHostFitsReason, need(s).Among(s.Hosts).Explain(s.Hosts)).RecheckAt(s.Now.Add(recheckInterval))
+		return withoutHost(s, chosen).RecheckAt(s.Now.Add(recheckInterval))
 	}
 	return plan.Act("Claiming", "",
 		setClaim(s, &hostsv1.MachineClaim{Host: host.Name, ID: id}, fmt.Sprintf("Host %s is free and fits", host.Name)),

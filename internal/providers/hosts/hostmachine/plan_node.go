@@ -47,7 +47,7 @@ func planNode(s Snapshot) plan.Decision {
 	}
 	if s.Problem != nil {
 		message := fmt.Sprintf("Host %s: %s. To use another Host, delete Machine %s", s.Host.Name, s.Problem, s.Machine.Name)
-		return plan.Block(s.Problem.Reason, message).RecheckAt(later)
+		return withoutAnswer(s, message).RecheckAt(later)
 	}
 	if !s.Progress.Installed {
 		return planInstallation(s)

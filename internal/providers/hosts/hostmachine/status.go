@@ -45,8 +45,11 @@ func status(s Snapshot, outcome plan.Outcome) hostsv1.HostMachineStatus {
 		conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason},
 		conditions.Part{Type: claimed.Type, Condition: &claimed}, conditions.Part{Type: bootstrap.Type, Condition: &bootstrap},
 		conditions.Part{Type: deleting.Type, Condition: &deleting, Negative: true})
-	next.Conditions = conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, machines.WithIgnoredFields(ready, bootstrap.Message),
-		claimed, bootstrap, healthy, deleting, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.HostMachine)))
+	next.Conditions = conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, append(machines.WithIgnoredFields(ready, bootstrap.Message),
+		claimed, bootstrap, healthy, deleting, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.HostMachine)))...)
+	if isPlaced(s) {
+		next.Conditions = append(next.Conditions, conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, hosts.FactsOf(s.Host)...)...)
+	}
 	if s.LacksBundle {
 		lacks := conditions.False(hosts.BundleCondition, hostsv1.BundleNotAvailableReason,
 			"the controllers have no binaries to replace or add a machine; on their machine, run "+buildCommand(s, s.Machine.Spec.Version))

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
@@ -110,7 +111,9 @@ func (p *Pool) dialerFor(ctx context.Context, target Target) (dial dialer, done 
 	via := Target{Server: target.Jump}
 	jump, err := p.acquire(ctx, via)
 	if problem, known := errors.AsType[*hosts.Problem](err); known {
-		return nil, nil, &hosts.Problem{Reason: problem.Reason, Message: hosts.OfJump + problem.Message, Remedy: problem.Remedy}
+		return nil, nil, &hosts.Problem{
+			Reason: problem.Reason, Cause: hostsv1.CauseJumpHostFails, Message: "its jump host fails: " + problem.Message, Remedy: problem.Remedy,
+		}
 	} else if err != nil {
 		return nil, nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/sshtest"
 )
@@ -87,7 +86,8 @@ func TestFaultsOfAJumpHost(t *testing.T) {
 
 	replaced := account(jump)
 	replaced.HostKey = host.HostKey
-	wantProblem(t, ping(t, pool.Node(Target{Server: account(host), Jump: replaced})), hostsv1.HostKeyChangedReason, hosts.OfJump+replaced.String()+" has the key")
+	wantProblem(t, ping(t, pool.Node(Target{Server: account(host), Jump: replaced})), hostsv1.HostKeyChangedReason,
+		"its jump host fails: "+replaced.String()+" has the key")
 	closed := account(sshtest.Start(t, sshtest.Options{NoForwarding: true}))
 	wantProblem(t, ping(t, pool.Node(Target{Server: account(host), Jump: closed})), hostsv1.HostUnreachableReason, "AllowTcpForwarding")
 }
