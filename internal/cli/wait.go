@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -66,7 +67,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 	if err != nil {
 		return a.waitError(ctx, waiting, nil, err)
 	}
-	defer w.close()
+	defer func() { w.close() }()
 	probe := m.newLivenessProbe(a.operation, a.key, t.now)
 	watcher := &problemTracker{gracePeriod: problemGracePeriod, firstSeen: map[string]time.Time{}, replaced: map[string]bool{}}
 	var current clustertree.Tree
@@ -87,6 +88,18 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 			p.failed()
 			return cmp.Or(move.Whereabouts(ctx, m.client, a.key), fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s",
 				a.key, shell.Quote(a.key.Name), operations.NamespaceFlag(a.key.Namespace)))
+		}
+		// Without the objects of its providers, the wait would not see their failures.
+		if more := current.KindsBesides(a.kinds); len(more) > 0 {
+			a.kinds = slices.Concat(a.kinds, more)
+			wider, err := m.watchClusterTree(waiting, a.operation, a.key, a.kinds)
+			if err != nil {
+				p.failed()
+				return a.waitError(ctx, waiting, &current, err)
+			}
+			w.close()
+			w = wider
+			continue
 		}
 		list = a.steps(current)
 		showSteps(p, list)

@@ -73,3 +73,15 @@ func Kinds(references ...clusterv1.ContractVersionedObjectReference) []schema.Gr
 	}
 	return kinds
 }
+
+// KindsBesides returns the further kinds that a tree needs after it was read with some. A new cluster gets its references one by one.
+func (t Tree) KindsBesides(read []schema.GroupKind) []schema.GroupKind {
+	references := []clusterv1.ContractVersionedObjectReference{t.Cluster.Spec.InfrastructureRef, t.Cluster.Spec.ControlPlaneRef}
+	for _, machine := range t.Machines {
+		references = append(references, machine.Spec.InfrastructureRef, machine.Spec.Bootstrap.ConfigRef)
+	}
+	for _, pool := range t.MachinePools {
+		references = append(references, pool.Spec.Template.Spec.InfrastructureRef, pool.Spec.Template.Spec.Bootstrap.ConfigRef)
+	}
+	return slices.DeleteFunc(Kinds(references...), func(kind schema.GroupKind) bool { return slices.Contains(read, kind) })
+}
