@@ -37,6 +37,13 @@ func createdOnHosts(t *testing.T, controlPlanes, workers int32) *Simulator {
 
 func createdWithEndpoint(t *testing.T, controlPlanes, workers int32, spec hostsv1.HostClusterSpec, more ...Controller) *Simulator {
 	t.Helper()
+	s := appliedOnHosts(t, controlPlanes, workers, spec, more...)
+	s.run(t)
+	return s
+}
+
+func appliedOnHosts(t *testing.T, controlPlanes, workers int32, spec hostsv1.HostClusterSpec, more ...Controller) *Simulator {
+	t.Helper()
 	s := newSimulatorWith(t, Options{Controllers: append(withHealthChecks(), more...)})
 	for number := range int(controlPlanes + workers) {
 		s.addHosts(t, number+1)
@@ -53,7 +60,6 @@ func createdWithEndpoint(t *testing.T, controlPlanes, workers int32, spec hostsv
 			t.Fatal(err)
 		}
 	}
-	s.run(t)
 	return s
 }
 

@@ -25,7 +25,7 @@ const usualStart, usualStop, usualReaction = 5 * time.Minute, time.Minute, 20 * 
 // ordinaryReasons occur in each creation and rollout. Another reason may be a failure, unless its controller only waits.
 var ordinaryReasons = []string{
 	"NotReady", "NotAvailable", "NotProvisioned", "NotCompleted", "Provisioning", "LoadingImages", "Bootstrapping",
-	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy",
+	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy", "NotObserved", "HealthUnknown", "AvailableUnknown",
 	clusterv1.RollingOutReason, clusterv1.ScalingUpReason, clusterv1.ScalingDownReason, clusterv1.DeletingReason, "DrainingNode", "DeletingNode",
 }
 
@@ -40,7 +40,7 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		return c.LastTransitionTime.Add(usualTurn)
 	}
 	usual := root.Outcome.State == outcomes.Waiting && root.Outcome.Reason == c.Reason ||
-		slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
+		slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active() || getsObjects(tree, root.Object)
 	if !usual || root.IsHeld() || root.NeedsAction {
 		return time.Time{}
 	}
@@ -48,6 +48,7 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		return time.Time{}
 	}
 	var limits []time.Time
+	var lastReady time.Time
 	for _, machine := range tree.Machines {
 		switch record := inplace.RecordOf(&machine); {
 		case machine.DeletionTimestamp != nil:
@@ -59,6 +60,9 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		case record.Active():
 			limits = append(limits, record.Since.Add(usualStart))
 		case isReady(clustertree.OfMachine(machine)):
+			if ready := conditions.Find(machine.Status.Conditions, clusterv1.ReadyCondition); ready != nil && ready.LastTransitionTime.After(lastReady) {
+				lastReady = ready.LastTransitionTime.Time
+			}
 		case conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionUnknown) && machine.Status.NodeRef.IsDefined():
 			// Nodes cannot be read while the only API server is updated. Otherwise this one has stopped reporting.
 			if planes := tree.ControlPlaneMachines(); len(planes) != 1 || !inplace.RecordOf(&planes[0]).Active() {
@@ -68,14 +72,22 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 			limits = append(limits, machine.CreationTimestamp.Add(usualStart))
 		}
 	}
-	// Between two Machines of a rollout, all are ready.
-	if c.Reason == "NotReported" || len(limits) == 0 && negativePolarityConditions[c.Type] {
+	// Between two Machines of a rollout, all are ready. Their owners report that with a delay.
+	between := negativePolarityConditions[c.Type] || c.Type == clusterv1.MachinesReadyCondition
+	switch {
+	case c.Reason == "NotReported", len(limits) == 0 && between && c.LastTransitionTime.After(lastReady):
 		limits = append(limits, c.LastTransitionTime.Add(usualReaction))
-	}
-	if len(limits) == 0 {
+	case len(limits) == 0 && lastReady.IsZero():
 		return time.Time{}
+	case len(limits) == 0:
+		return lastReady.Add(usualReaction)
 	}
 	return slices.MinFunc(limits, time.Time.Compare)
+}
+
+// getsObjects reports whether a Machine is so new that its owner is still creating the objects to which it refers.
+func getsObjects(tree clustertree.Tree, machine clustertree.Object) bool {
+	return lacksObject(machine) && metav1.GetControllerOf(machine) != nil && tree.Now.Sub(machine.GetCreationTimestamp().Time).Abs() < usualReaction
 }
 
 // stopLimit gives a provider more time than a drain, because it cleans a host or waits for a cloud.

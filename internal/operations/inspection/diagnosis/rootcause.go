@@ -205,9 +205,10 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 	condition = a.evidence(object, condition)
 	_, refusal := RefusedRepair(a.Tree, object)
 	ofCloud, _ := RefusalIn(object, condition.Message)
+	known := slices.Contains(rootReasons, condition.Reason) && !getsObjects(a.Tree, object)
 	return Problem{
 		Object: object, Condition: condition, Outcome: outcomeFor(a.Tree, object, condition),
-		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
+		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || known ||
 			hostNeedsAction(object, condition) || refusal != nil || ofCloud != "",
 		Replacement: replacementFor(a.Tree, object, condition),
 	}
