@@ -88,6 +88,7 @@ func (r *run) followConditions() {
 	r.Sim.After(10*time.Minute, r.followConditions)
 	for _, machine := range slices.Clone(r.Sim.Store.All(core.MachineKind.GroupKind())) {
 		if held, _ := healing.Held.First((&contract.Object{Unstructured: machine, Contract: contract.V1Beta2}).Conditions()); held.Reason == healing.OnRequest {
+			_, message := core.Condition(machine, healing.Condition)
 			if len(healing.RecordOf(machine).Rebuilds) < 2 {
 				r.Sim.ReportViolation(invariantUnattended, "%s: %s", core.KindAndName(machine), message)
 			}

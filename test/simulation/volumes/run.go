@@ -137,7 +137,7 @@ func (d *disks) followConditions() {
 		}
 		note(volumes.AskedFor(all))
 	}
-	for _, set := range sim.Store.All(core.MachineSetKind.GroupKind()) {
+	for _, set := range sim.Store.All(core.MachineKind.GroupVersion().WithKind("MachineSet").GroupKind()) {
 		note(volumes.AskedFor(conditionsOf(set)))
 	}
 	for _, machine := range sim.Store.All(core.MachineKind.GroupKind()) {
