@@ -147,12 +147,12 @@ func TestBlameForClosedPorts(t *testing.T) {
 		trials []PortTrial
 		want   string
 	}{
-		{[]PortTrial{{"h01", closed, true, nil}}, "[{Firewall Error a firewall"},
-		{[]PortTrial{{"h01", closed, false, nil}}, "[{Firewall Error no connection"},
-		{[]PortTrial{{"h01", closed, false, nil}, {"h02", nil, true, nil}}, "[{Firewall Warning no connection"},
+		{[]PortTrial{{"h01", closed, true, nil}}, "[{Firewall  Error a firewall"},
+		{[]PortTrial{{"h01", closed, false, nil}}, "[{Firewall NoRoute Error no connection"},
+		{[]PortTrial{{"h01", closed, false, nil}, {"h02", nil, true, nil}}, "[{Firewall NoRoute Warning no connection"},
 		{[]PortTrial{{"h02", closed, false, nil}}, "[]"},
-		{[]PortTrial{{"", closed, true, nil}}, "[{Firewall Warning"},
-		{[]PortTrial{{"", []int{6443}, true, nil}}, "[{Firewall Warning"},
+		{[]PortTrial{{"", closed, true, nil}}, "[{Firewall  Warning"},
+		{[]PortTrial{{"", []int{6443}, true, nil}}, "[{Firewall  Warning"},
 	} {
 		if got := fmt.Sprint(CheckPorts(&all[0], Facts{Trials: test.trials}, all)); !strings.HasPrefix(got, test.want) {
 			t.Errorf("%v: got %s, want %s", test.trials, got, test.want)

@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 )
 
 // The ID reaches scripts on nodes, and the name of a Secret.
@@ -21,4 +24,16 @@ func FuzzRecordOf(f *testing.F) {
 			t.Errorf("%q is read as %+v", text, record)
 		}
 	})
+}
+
+func TestFactOutlastsTheRecord(t *testing.T) {
+	machine := &clusterv1.Machine{}
+	machine.Status.Conditions = []metav1.Condition{{Type: clusterv1.UpdatingCondition, Status: metav1.ConditionTrue}}
+	if step := RecordOf(machine).Step; step != "" {
+		t.Errorf("without the fact, the step is %s", step)
+	}
+	machine.Status.Conditions = append(machine.Status.Conditions, Unfinished.Condition(facts.Subject{}, ""))
+	if step := RecordOf(machine).Step; step != Unknown {
+		t.Errorf("with the fact, the step is %q", step)
+	}
 }

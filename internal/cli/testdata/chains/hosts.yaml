@@ -27,6 +27,7 @@ status:
   conditions:
   - {type: Ready, status: "True", reason: Ready, lastTransitionTime: "2026-11-26T11:58:00Z", message: ''}
   - {type: HostHealthy, status: "False", reason: ChecksFailed, lastTransitionTime: "2026-11-26T11:58:00Z", message: 'Host h1: services of the node do not run: kubelet; run "systemctl start kubelet" on the host'}
+  - {type: slipway.dev/ServicesStopped, status: "True", reason: ServicesStopped, lastTransitionTime: "2026-11-26T11:58:00Z", message: ""}
 ---
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Machine

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -69,7 +70,7 @@ func isBeingFreed(s Snapshot, host *hostsv1.Host) bool {
 
 // rolloutProceeds reports whether an old Machine will be deleted although this one has no Host: a new one is starting on another.
 func rolloutProceeds(s Snapshot) bool {
-	return s.Now.Sub(s.HostMachine.CreationTimestamp.Time) < ownerPatience || slices.ContainsFunc(s.Siblings, func(sibling hostsv1.HostMachine) bool {
+	return s.Now.Sub(lifecycle.Created(s.HostMachine).Time) < ownerPatience || slices.ContainsFunc(s.Siblings, func(sibling hostsv1.HostMachine) bool {
 		machine := machineOn(s, &sibling)
 		if machine == nil || sibling.Spec.Claim == nil || isOutdated(machine) {
 			return false
