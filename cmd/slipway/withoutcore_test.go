@@ -20,8 +20,8 @@ func TestWithoutCoreLeavesClusterAPIAlone(t *testing.T) {
 	all -= len(updateControllers(nil, nil, nil, cli.ControllerOptions{})) + len(volumeControllers(nil, cli.ControllerOptions{}))
 	all -= len(extensionControllers(cli.ControllerOptions{})) - len(extensionControllers(options))
 	all -= len(settingsControllers(false)) + 1 // and clusterprograms
-	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-4; got != want {
-		t.Errorf("%d of %d controllers, want %d: all except those of the core, the default network, add-ons, DNS and kubelet certificates", got, all, want)
+	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-5; got != want {
+		t.Errorf("%d of %d controllers, want %d: all except those of the core, the default network, add-ons, DNS, Secrets and kubelet certificates", got, all, want)
 	}
 	if leaseName(options) == leaseName(cli.ControllerOptions{}) {
 		t.Error("the providers would wait for the lease of the core controllers")

@@ -955,7 +955,7 @@
                       required:
                       - type
                       type: object
-                    maxItems: 32
+                    maxItems: 64
                     type: array
                     x-kubernetes-list-map-keys:
                     - type

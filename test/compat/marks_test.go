@@ -177,8 +177,7 @@ func (s apiServer) Create(ctx context.Context, object client.Object, options ...
 	switch kind := object.GetObjectKind().GroupVersionKind().GroupKind(); {
 	case kind == clusterKind && create.FieldManager != move.FieldManager &&
 		slices.Contains(fencedNames(s.Store), object.GetNamespace()+"_"+object.GetName()):
-		policy := s.Find(apischema.GroupKind{Group: "admissionregistration.k8s.io", Kind: "ValidatingAdmissionPolicy"}, client.ObjectKey{Name: fenceName})
-		return apierrors.NewForbidden(apischema.GroupResource{}, object.GetName(), fmt.Errorf("%v", policy.Object["spec"]))
+		return apierrors.NewForbidden(apischema.GroupResource{}, object.GetName(), fmt.Errorf("ValidatingAdmissionPolicy '%s' denied request: moved", fenceName))
 	case len(create.DryRun) > 0:
 		return nil
 	}

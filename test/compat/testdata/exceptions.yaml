@@ -205,3 +205,8 @@
   - "request to change spec.infrastructureRef.name of Cluster team-b/old-class"
   - "request to change spec.infrastructureRef.name of Cluster team-b/tuned"
   - "request to change spec.infrastructureRef.name of Cluster team-b/waiting"
+
+- reason: The policy recognizes an outdated record of a restore by a condition of its own, which the controllers write together with the message that it read before.
+  refusesNoMore: true
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-records at 0d2ea103"

@@ -69,7 +69,7 @@ func TestStates(t *testing.T) {
 	for file, want := range map[string]string{
 		"ready": Ready, "creating-infrastructure": Creating, "creating-control-plane": Creating, "creating-workers": Creating, "deleting": Deleting,
 		"image-missing": Blocked, "paused": Blocked, "certificates-expiring": Warning, "unreachable": Unavailable, "template-missing": Blocked,
-		"container-deleted": Blocked, "etcd-member-unhealthy": Degraded, "health-check-replaces": Unavailable, "scaled-just-now": Changing,
+		"container-deleted": Blocked, "etcd-member-unhealthy": Blocked, "health-check-replaces": Unavailable, "scaled-just-now": Changing,
 	} {
 		paths, _ := filepath.Glob(testdata + "*/" + file + ".yaml")
 		f, cluster := fleetOf(t, paths[0])
