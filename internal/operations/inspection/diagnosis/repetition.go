@@ -3,15 +3,16 @@
 package diagnosis
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// labelsOnly matches the names of conditions and objects with which an owner quotes a message.
-var labelsOnly = regexp.MustCompile(`^[ *]*([A-Z]\w*( [^ :]+)?: [ *]*)*$`)
+// labelsOnly accepts the names of conditions and objects with which an owner quotes a message, as in "Machine a: Ready: ".
+func labelsOnly(text string) bool {
+	return !slices.ContainsFunc(strings.Split(text, ": "), func(label string) bool { return len(strings.Fields(strings.TrimLeft(label, " *"))) > 2 })
+}
 
 // minRepeated keeps a short end of a sentence from matching by chance.
 const minRepeated = 24
@@ -40,7 +41,7 @@ func withoutRepeatedEnd(line, later string) string {
 	for end, more := strings.TrimLeft(line, " *"), true; more; _, end, more = strings.Cut(end, ": ") {
 		switch start := strings.TrimSuffix(line, end); {
 		case !strings.Contains(later, phrase.OneLine(end)):
-		case labelsOnly.MatchString(start):
+		case labelsOnly(start):
 			return ""
 		case len(end) >= minRepeated:
 			return start + "see below"
