@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 const isReady, goesOn, needsAction = "ready", "no action", "needs action"
@@ -73,7 +74,7 @@ func whyFirst(t *testing.T, texts ...string) (verdict, output string) {
 		return !slices.Contains(diagnosis.RelatedKinds(objects[0].GroupVersionKind()), object.GroupVersionKind())
 	})
 	start := diagnosis.Subject(&tree, objects[0], related)
-	whole := remedy.Advisor{Tree: tree, ReadCluster: read}.ExplainWithWarnings(start)
+	whole := verdicts.Explain(t, remedy.Advisor{Tree: tree, ReadCluster: read}, start)
 	output = explanationText(whole, time.Now(), 0)
 	checkCommandsParse(t, output)
 	switch e := cmp.Or(whole.Child, &whole); {

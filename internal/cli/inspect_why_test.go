@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 // explainObjects prints the output of slipway why for each object.
@@ -38,7 +39,7 @@ func explainObjects(t *testing.T, tree clustertree.Tree, now time.Time, chosen .
 			t.Fatalf("no %s found", title)
 		}
 		fmt.Fprintf(&out, "$ slipway why %s/%s\n", strings.ToLower(kind), name)
-		out.WriteString(explanationText(remedy.Advisor{Tree: tree, ManagementID: "m1"}.ExplainWithWarnings(*start), now, 0))
+		out.WriteString(explanationText(verdicts.Explain(t, remedy.Advisor{Tree: tree, ManagementID: "m1"}, *start), now, 0))
 		out.WriteString("\n")
 	}
 	return out.String()

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 // follow runs a command of slipway why that changes something.
@@ -44,7 +45,7 @@ func TestAdviceForLostHostLeadsOn(t *testing.T) {
 		s.wait(t, time.Hour)
 		why := func() remedy.Explanation {
 			tree := s.tree(t)
-			return remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
+			return verdicts.Explain(t, remedy.Advisor{Tree: tree}, clustertree.OfCluster(tree.Cluster))
 		}
 		first := why()
 		expectText(t, first.RootCause, "Host "+s.tree(t).HostOf(lost.Name))

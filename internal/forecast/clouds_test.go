@@ -32,6 +32,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/test/long"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 const noCNI = "NetworkReady=false reason:NetworkPluginNotReady message:Network plugin returns error: cni plugin not initialized"
@@ -208,7 +209,7 @@ func (c *cloud) pass(long time.Duration) {
 // why also has the problem that ends slipway create cluster --wait.
 func (c *cloud) why() string {
 	tree, ends := c.tree(c.t), "nothing"
-	e := remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
+	e := verdicts.Explain(c.t, remedy.Advisor{Tree: tree}, clustertree.OfCluster(tree.Cluster))
 	if list := creation.Problems(tree); len(list) > 0 && list[0].NeedsAction {
 		ends = diagnosis.ProblemDetails(list[0])
 	}

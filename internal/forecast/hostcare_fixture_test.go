@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 // careBench is a cluster whose hosts really stop for a reboot. Its operator checks each disruption.
@@ -179,7 +180,7 @@ func (b *careBench) tree() clustertree.Tree {
 // why returns the root cause, the next steps, the notes and the warnings.
 func (b *careBench) why() (text string) {
 	tree := b.tree()
-	for e := new(remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))); e != nil; e = e.Child {
+	for e := new(verdicts.Explain(b.t, remedy.Advisor{Tree: tree}, clustertree.OfCluster(tree.Cluster))); e != nil; e = e.Child {
 		text += fmt.Sprint(e.RootCause, e.Next, e.Notes, e.Warnings)
 	}
 	return text

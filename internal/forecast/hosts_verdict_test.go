@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 func TestReplacementOfServerIsProgress(t *testing.T) {
@@ -43,7 +44,7 @@ func TestReplacementOfServerIsProgress(t *testing.T) {
 		for round, done := 0, false; !done; round++ {
 			tree := s.tree(t)
 			tree.Now = s.now
-			why := remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
+			why := verdicts.Explain(t, remedy.Advisor{Tree: tree}, clustertree.OfCluster(tree.Cluster))
 			part := &why
 			for part.Child != nil {
 				part = part.Child

@@ -7,13 +7,9 @@ import (
 	"go/parser"
 	"go/token"
 	"path"
-	"slices"
 	"strings"
 	"testing"
 )
-
-// unfinished lists the folders whose findings are only logged.
-var unfinished = []string{"internal/controllers/", "internal/engine/workload/", "internal/forecast/", "internal/model/", "internal/operations/"}
 
 // readsForeignText reports whether a file may parse messages: each file of the package foreign, and foreign.go in the two
 // programs that are built without the rest of the tree.
@@ -32,11 +28,7 @@ func TestNoCodeParsesMessages(t *testing.T) {
 		_, sources[file] = parse(t, file)
 	}
 	for _, found := range parsedMessages(sources) {
-		report := t.Errorf
-		if slices.ContainsFunc(unfinished, func(folder string) bool { return strings.HasPrefix(found.file, folder) }) {
-			report = t.Logf
-		}
-		report("%s:%d: %s reads a message; give the fact a type, or read another program's text in internal/%s",
+		t.Errorf("%s:%d: %s reads a message; give the fact a type, or read another program's text in internal/%s",
 			found.file, positions.Position(found.at).Line, found.how, foreignText)
 	}
 }

@@ -6,6 +6,7 @@ package verdicts
 import (
 	"fmt"
 	"strings"
+	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -50,4 +51,13 @@ func decisions(advisor remedy.Advisor, start clustertree.Object) string {
 		fmt.Fprintln(&out, command.Command)
 	}
 	return out.String()
+}
+
+// Explain is ExplainWithWarnings for tests, which fail if a message decides.
+func Explain(t testing.TB, advisor remedy.Advisor, start clustertree.Object) remedy.Explanation {
+	t.Helper()
+	if difference := Difference(advisor, start); difference != "" {
+		t.Errorf("the verdict on %s changes with other messages (-these +other):\n%s", start, difference)
+	}
+	return advisor.ExplainWithWarnings(start)
 }

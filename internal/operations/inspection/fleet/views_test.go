@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/findings"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
+	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
 
 // views shows one cluster to slipway why, the list of clusters, the web UI and Prometheus.
@@ -120,7 +121,7 @@ func (v *views) List(ctx context.Context, list client.ObjectList, _ ...client.Li
 func (v *views) why() remedy.Explanation {
 	tree, _ := v.fleet.newTree(v.fleet.objects.ofCluster(v.key), v.key.Name)
 	tree.Now = v.fleet.Now()
-	return remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
+	return verdicts.Explain(v.T, remedy.Advisor{Tree: tree}, clustertree.OfCluster(tree.Cluster))
 }
 
 func (v *views) listed() string {
