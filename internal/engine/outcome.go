@@ -118,6 +118,25 @@ func setOutcome(intent *unstructured.Unstructured, outcome *outcomes.Outcome) {
 	}
 }
 
+// withdrawOutcome is for an object that a controller treats as missing, because it has no work for it.
+func (r *reconciler) withdrawOutcome(ctx context.Context, key Key, state *objectState) error {
+	object := r.engine.newObject(r.kind)
+	if !r.watchedKinds[r.kind.GroupKind()] || r.engine.options.DryRun || r.engine.cache.Get(ctx, key, object, client.UnsafeDisableDeepCopy) != nil {
+		return nil
+	}
+	if current, _ := conditionsOf(object); outcomes.Of(current, r.name) == nil {
+		return nil
+	}
+	err := r.applyAction(ctx, state, plan.Apply{Object: plan.IntentFor(r.kind, object), Subresource: "status", Reason: "nothing holds its controller up"})
+	if err == nil {
+		err = r.removeSetAside(ctx, state, object)
+	}
+	if isConflict(err) || r.noLongerOwned(ctx) {
+		return nil
+	}
+	return client.IgnoreNotFound(err)
+}
+
 // reportUnobserved publishes the error of a controller that has been unable to plan for some time.
 func (r *reconciler) reportUnobserved(ctx context.Context, key Key, state *objectState, cause error) {
 	outcome, now := outcomes.New(r.name, outcomes.Failing, facts.Subject{}, "ObserveFailed", cause.Error()), r.engine.now()

@@ -129,3 +129,16 @@ func TestOutcomesOfControllersAreSeparate(t *testing.T) {
 		t.Errorf("got %+v", all)
 	}
 }
+
+func TestOutcomeEndsWithTheWork(t *testing.T) {
+	env := newTestEnv(t, Options{}, nil, func(snapshot) plan.Plan[clusterv1.MachineStatus] {
+		return plan.New(plan.Wait("Draining", "Pods are left"), clusterv1.MachineStatus{})
+	}).withSchemas()
+	if env.runFor(time.Hour); env.shownOutcome() != "Waiting Draining" {
+		t.Fatalf("the outcome is %q", env.shownOutcome())
+	}
+	env.withoutWork = true
+	if written := env.runFor(time.Hour); written != 1 || env.shownOutcome() != "" {
+		t.Errorf("the outcome is %q after %d writes", env.shownOutcome(), written)
+	}
+}

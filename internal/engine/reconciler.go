@@ -181,8 +181,9 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 		return reconcile.Result{}, fmt.Errorf("%s %s: %w", r.kind.Kind, key, err)
 	}
 	if decided == nil {
+		err := r.withdrawOutcome(ctx, key, state)
 		r.forget(key)
-		return reconcile.Result{}, nil
+		return reconcile.Result{}, err
 	}
 	if state.resetFor(decided.object.GetUID()) {
 		// The snapshot had the last failure of another object.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -95,6 +96,9 @@ func (r *reconciler) reportSetAside(ctx context.Context, key Key, object client.
 func conditionsOf(object client.Object) (conditions []metav1.Condition, exists bool) {
 	if status := reflect.ValueOf(object).Elem().FieldByName("Status"); status.IsValid() {
 		if field := status.FieldByName("Conditions"); field.IsValid() {
+			if optional, isPointer := field.Interface().(*[]metav1.Condition); isPointer {
+				return ptr.Deref(optional, nil), true
+			}
 			conditions, exists = field.Interface().([]metav1.Condition)
 		}
 	}

@@ -55,6 +55,8 @@ type testEnv struct {
 	// refuse may return an error for a write.
 	refuse    func(write string) error
 	snapshots []snapshot
+	// withoutWork lets the controller treat its Machine as missing.
+	withoutWork bool
 }
 
 // laggingCache is a cache that a test can make stale.
@@ -112,7 +114,7 @@ func newTestEnv(t *testing.T, options Options, outputs []Output, decide planner,
 		Inputs:  []Input{For(&clusterv1.Machine{}), Owns(&corev1.ConfigMap{}, machineKind.GroupKind())},
 		Observe: env.observe,
 		Object: func(s snapshot) client.Object {
-			if s.Machine == nil {
+			if s.Machine == nil || env.withoutWork {
 				return nil
 			}
 			return s.Machine

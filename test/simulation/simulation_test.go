@@ -108,7 +108,7 @@ func TestClusterThatDoesNotSettle(t *testing.T) {
 	r := *shipped
 	r.Settled, r.Controllers = &sync.Map{}, func(bool) []forecast.Controller { return nil }
 	result := r.RunScenario(kind, 1, core.Scenario{Start: core.Small}, false)
-	if !result.Violates(core.InvariantConvergence) || !strings.Contains(result.Violation.Message, "without any fault") {
+	if !result.Violates(core.InvariantNoFalseAlarm) || !strings.Contains(result.Violation.Message, "without any fault") {
 		t.Error(result)
 	}
 }

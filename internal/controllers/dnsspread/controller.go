@@ -20,7 +20,7 @@ import (
 // Controller returns the controller for the Clusters that have a KubeadmControlPlane.
 func Controller() engine.Controller[Snapshot, Status] {
 	return engine.Controller[Snapshot, Status]{
-		Name: name, Kind: clusterKind,
+		Name: "dnsspread", Kind: clusterKind,
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(func(o client.Object) string {
 				return fmt.Sprint(o.GetGeneration(), isActive(o.(*clusterv1.Cluster)))

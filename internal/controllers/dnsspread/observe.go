@@ -21,13 +21,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 )
 
-const (
-	name        = "dnsspread"
-	readTimeout = 20 * time.Second
-)
+const readTimeout = 20 * time.Second
 
 // Snapshot is the input of a plan.
 type Snapshot struct {
@@ -58,22 +54,15 @@ func managesDNS(controlPlane metav1.Object) bool {
 	return !paused && !skipped
 }
 
-// leftAlone treats a Cluster as missing, unless it has an outcome that a plan must remove.
-func leftAlone(cluster *clusterv1.Cluster) Snapshot {
-	if outcomes.Of(cluster.Status.Conditions, name) == nil {
-		return Snapshot{}
-	}
-	return Snapshot{Cluster: cluster}
-}
-
+// observe treats a Cluster that is left alone as missing.
 func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	cluster, controlPlane := &clusterv1.Cluster{}, &controlplanev1.KubeadmControlPlane{}
 	if err := reader.Get(ctx, key, cluster); err != nil || !isActive(cluster) {
-		return leftAlone(cluster), client.IgnoreNotFound(err)
+		return Snapshot{}, client.IgnoreNotFound(err)
 	}
 	err := reader.Get(ctx, engine.Key{Namespace: key.Namespace, Name: cluster.Spec.ControlPlaneRef.Name}, controlPlane)
 	if err != nil || !managesDNS(controlPlane) {
-		return leftAlone(cluster), client.IgnoreNotFound(err)
+		return Snapshot{}, client.IgnoreNotFound(err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()

@@ -13,8 +13,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/objects/facts"
-	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -121,13 +119,5 @@ func TestOnlyANewCoreDNSGetsAQuickProbe(t *testing.T) {
 		if actions := Plan(s).Actions; len(actions) > 0 != (name == "new") {
 			t.Errorf("%s: the actions are %v", name, actions)
 		}
-	}
-}
-
-func TestBlockEndsWhenTheClusterIsLeftAlone(t *testing.T) {
-	cluster := &clusterv1.Cluster{}
-	cluster.Status.Conditions = []metav1.Condition{outcomes.New(name, outcomes.Blocked, facts.Subject{}, "DNSNotSpread", "").Condition}
-	if s := leftAlone(cluster); s.Cluster == nil || Plan(s).Outcome.Kind != plan.Converged {
-		t.Error("no plan removes the outcome")
 	}
 }

@@ -53,7 +53,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 	}
 }
 
-// concerns includes a Cluster that no longer asks for approvals, until a plan has removed its outcome.
+// concerns includes a Cluster that no longer asks for approvals, until the engine has removed its outcome.
 func concerns(cluster *clusterv1.Cluster) bool {
 	return kubeletserving.Enabled(cluster) || outcomes.Of(cluster.Status.Conditions, name) != nil
 }

@@ -21,12 +21,12 @@ import (
 
 func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	s, cluster := Snapshot{Now: reader.Now()}, &clusterv1.Cluster{}
-	if err := reader.Get(ctx, key, cluster); err != nil || !concerns(cluster) {
+	if err := reader.Get(ctx, key, cluster); err != nil || !kubeletserving.Enabled(cluster) {
 		return s, client.IgnoreNotFound(err)
 	}
 	s.Cluster = cluster
 	source, hasKubelets := reader.Workloads().(engine.ServingRequests)
-	if paused, _ := lifecycle.Paused(cluster, cluster); paused || !hasKubelets || !kubeletserving.Enabled(cluster) {
+	if paused, _ := lifecycle.Paused(cluster, cluster); paused || !hasKubelets {
 		return s, nil
 	}
 	var list clusterv1.MachineList

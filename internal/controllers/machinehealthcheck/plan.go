@@ -89,6 +89,8 @@ func decideOutcome(s state) plan.Decision {
 		return plan.Block("CheckedByAnother", strings.Join(s.checkedByOthers, "; ")+"; narrow one of the selectors, so that only one MachineHealthCheck selects each Machine")
 	case !s.precondition.ok:
 		return plan.Wait(s.precondition.reason, s.precondition.message)
+	case !s.trigger.allowed && s.trigger.passes && countHealth(s.targets, unhealthy) > 0:
+		return plan.Wait("RemediationRestricted", s.trigger.message)
 	case !s.trigger.allowed && countHealth(s.targets, unhealthy) > 0:
 		return plan.Block("RemediationRestricted", s.trigger.message)
 	}

@@ -20,6 +20,8 @@ const invalidSpecReason = "InvalidSpec"
 type trigger struct {
 	allowed         bool
 	reason, message string
+	// passes is true if the limit is exceeded only with Machines that start, or whose timeouts still run.
+	passes bool
 	// remaining is how many more Machines may become unhealthy.
 	remaining int
 }
@@ -40,7 +42,8 @@ func evaluateTrigger(healthCheck *clusterv1.MachineHealthCheck, targets []target
 	case count > high && countHealth(targets, unhealthy) == 0:
 		return trigger{reason: clusterv1.TooManyUnhealthyReason, message: message + ": none is remediated until more of them are healthy"}
 	case count > high:
-		return trigger{reason: clusterv1.TooManyUnhealthyReason, message: message + ": none is remediated; look for a common cause, or raise the limit"}
+		return trigger{reason: clusterv1.TooManyUnhealthyReason, message: message + ": none is remediated; look for a common cause, or raise the limit",
+			passes: countHealth(targets, unhealthy) <= high}
 	case count < low && countHealth(targets, unhealthy) > 0:
 		return trigger{reason: clusterv1.TooFewUnhealthyReason, message: message + ": none is remediated yet; delete one to replace it, or lower the limit", remaining: high - count}
 	default:

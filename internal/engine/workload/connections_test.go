@@ -153,7 +153,7 @@ func TestConnectWhenSecretIsCreated(t *testing.T) {
 	server, store := newFakeAPIServer(t), &secretStore{}
 	server.putNode(newNode("a", "docker:////a"))
 	c, events := startConnections(t, store, fastTiming)
-	awaitEvent(t, events, "the error names the missing Secret", disconnectedWith(c, "Secret default/demo-kubeconfig does not exist yet"))
+	awaitEvent(t, events, "the error names the missing Secret", disconnectedWith(c, "Secret default/demo-kubeconfig does not exist"))
 	if probe := c.Probe(demo); probe.Connected || probe.Since.IsZero() || !probe.LastSuccess.IsZero() {
 		t.Errorf("before connecting: %+v", probe)
 	}

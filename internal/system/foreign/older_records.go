@@ -15,3 +15,8 @@ func AdvisesRemovalOfRestore(message string) bool {
 func ShowsBegunRotation(message string) bool {
 	return strings.HasPrefix(message, "Step ") || strings.Contains(message, "the annotations of an unfinished rotation were removed")
 }
+
+// IsCauseOfRenewal reports whether the cause in the record of a repair is that of expired certificates, which older controllers gave no field.
+func IsCauseOfRenewal(cause string) bool {
+	return strings.HasPrefix(cause, "its certificates have expired")
+}

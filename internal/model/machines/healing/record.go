@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -103,6 +104,7 @@ func RecordOf(machine metav1.Object) Record {
 	if err != nil {
 		return Record{Step: Unknown, Rebuild: true, Detail: fmt.Sprintf("the annotation %s %v; run: %s", RecordAnnotation, err, Command(machine))}
 	}
+	record.Renews = record.Renews || foreign.IsCauseOfRenewal(record.Cause)
 	return record
 }
 

@@ -149,37 +149,20 @@ func objects(object *contract.Object) []clustertree.Object {
 	return []clustertree.Object{clustertree.Of(object)}
 }
 
-// A prerequisite is an object that another one waits for although it is not below it.
-type prerequisite struct {
-	// applies reports whether the object waits for it, in view of the condition by which the object is not ready.
-	applies func(a analysis, object clustertree.Object, condition metav1.Condition) bool
-	find    func(a analysis, object clustertree.Object) *clustertree.Object
-}
-
-// prerequisites are ordered: the first that applies decides.
-var prerequisites = []prerequisite{
-	{applies: analysis.isOutdated, find: func(a analysis, o clustertree.Object) *clustertree.Object { return a.ControllerOf(o) }},
-	{applies: analysis.waitsForEtcdRemoval, find: analysis.controlPlane},
-	{applies: analysis.waitsForInfrastructure, find: analysis.infrastructure},
-	{applies: analysis.waitsToJoin, find: analysis.joiningMachine},
-	{applies: analysis.poolWaitsForInitialization, find: analysis.controlPlane},
-	{applies: analysis.waitsForInitialization, find: analysis.controlPlane},
-}
-
+// prerequisite returns the object that another one waits for although it is not below it; nil if there is none. The condition is that by
+// which the object is not ready.
 func (a analysis) prerequisite(object clustertree.Object, condition metav1.Condition) *clustertree.Object {
-	for _, candidate := range prerequisites {
-		if candidate.applies(a, object, condition) {
-			return candidate.find(a, object)
-		}
+	switch pending := a.pendingMachine(object); {
+	case a.isOutdated(object, condition):
+		return a.ControllerOf(object)
+	case pending != nil && a.Infrastructure != nil && !ptr.Deref(a.Cluster.Status.Initialization.InfrastructureProvisioned, false):
+		return first(objects(a.Infrastructure))
+	case pending != nil && a.joinIsOnHold(pending.Name):
+		return a.joiningMachine()
+	case WaitsForEtcdRemoval(object), a.waitsForInitialization(object, pending):
+		return first(objects(a.ControlPlane))
 	}
 	return nil
-}
-
-func (a analysis) controlPlane(clustertree.Object) *clustertree.Object {
-	return first(objects(a.ControlPlane))
-}
-func (a analysis) infrastructure(clustertree.Object) *clustertree.Object {
-	return first(objects(a.Infrastructure))
 }
 
 func first(list []clustertree.Object) *clustertree.Object {
@@ -195,12 +178,6 @@ func (a analysis) isOutdated(object clustertree.Object, condition metav1.Conditi
 		object.Kind == clustertree.MachineSetKind.Kind && condition.Type == clusterv1.MachinesUpToDateCondition
 }
 
-// waitsForEtcdRemoval reports whether the deletion of a Machine only waits until the control plane has removed its etcd
-// member.
-func (a analysis) waitsForEtcdRemoval(object clustertree.Object, _ metav1.Condition) bool {
-	return a.ControlPlane != nil && WaitsForEtcdRemoval(object)
-}
-
 // pendingMachine returns the Machine whose bootstrap data the object has not created yet; nil for other objects.
 func (a analysis) pendingMachine(object clustertree.Object) *clusterv1.Machine {
 	machine := a.MachineOfBootstrapConfig(object)
@@ -208,15 +185,6 @@ func (a analysis) pendingMachine(object clustertree.Object) *clusterv1.Machine {
 		return nil
 	}
 	return machine
-}
-
-func (a analysis) waitsForInfrastructure(object clustertree.Object, _ metav1.Condition) bool {
-	return a.pendingMachine(object) != nil && a.Infrastructure != nil && !ptr.Deref(a.Cluster.Status.Initialization.InfrastructureProvisioned, false)
-}
-
-func (a analysis) waitsToJoin(object clustertree.Object, _ metav1.Condition) bool {
-	machine := a.pendingMachine(object)
-	return machine != nil && a.joinIsOnHold(machine.Name)
 }
 
 // joinIsOnHold reports whether a control-plane Machine must wait until another one has joined.
@@ -230,30 +198,25 @@ func (a analysis) joinIsOnHold(machine string) bool {
 }
 
 // joiningMachine returns the control-plane Machine that is joining, or else the control plane, which selects the next one.
-func (a analysis) joiningMachine(object clustertree.Object) *clustertree.Object {
+func (a analysis) joiningMachine() *clustertree.Object {
 	for _, machine := range a.ControlPlaneMachines() {
 		if candidate := clustertree.OfMachine(machine); !a.joinIsOnHold(machine.Name) && NotReady(candidate) != nil {
 			return &candidate
 		}
 	}
-	return a.controlPlane(object)
+	return first(objects(a.ControlPlane))
 }
 
-// waitsForInitialization is false for the first control-plane Machine, which initializes the control plane.
-func (a analysis) waitsForInitialization(object clustertree.Object, _ metav1.Condition) bool {
-	machine := a.pendingMachine(object)
-	if machine == nil || a.ControlPlane == nil || ptr.Deref(a.Cluster.Status.Initialization.ControlPlaneInitialized, false) {
+// waitsForInitialization applies to pending Machines, except the first of the control plane, and to the objects of a MachinePool.
+func (a analysis) waitsForInitialization(object clustertree.Object, machine *clusterv1.Machine) bool {
+	if a.ControlPlane == nil || ptr.Deref(a.Cluster.Status.Initialization.ControlPlaneInitialized, false) {
 		return false
+	}
+	if owner := metav1.GetControllerOf(object); machine == nil {
+		return owner != nil && owner.Kind == clustertree.MachinePoolKind.Kind && object.GetDeletionTimestamp() == nil
 	}
 	return !machines.IsControlPlane(machine) || slices.ContainsFunc(a.ControlPlaneMachines(), func(other clusterv1.Machine) bool {
 		config := a.BootstrapConfigs[other.Name]
 		return other.Name != machine.Name && config != nil && config.DataSecretCreated()
 	})
-}
-
-// poolWaitsForInitialization applies to the objects of a MachinePool, which gets no bootstrap data before that.
-func (a analysis) poolWaitsForInitialization(object clustertree.Object, _ metav1.Condition) bool {
-	owner := metav1.GetControllerOf(object)
-	return owner != nil && owner.Kind == clustertree.MachinePoolKind.Kind && object.GetDeletionTimestamp() == nil &&
-		a.ControlPlane != nil && !ptr.Deref(a.Cluster.Status.Initialization.ControlPlaneInitialized, false)
 }

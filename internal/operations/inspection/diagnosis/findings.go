@@ -206,9 +206,7 @@ func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
 		}
 	}
 	for _, object := range a.Objects() {
-		if crashed := setAside(object); crashed != nil {
-			list = append(list, Problem{Object: object, Condition: *crashed, NeedsAction: true})
-		}
+		list = append(list, having(object, metav1.ConditionTrue, clusterv1.SetAsideCondition)...)
 	}
 	return list
 }

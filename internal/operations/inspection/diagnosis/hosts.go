@@ -4,6 +4,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -12,18 +13,15 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
-var (
-	hostKinds = []string{hostsv1.HostKind, hostsv1.HostMachineKind, hostsv1.HostClusterKind}
-	// hostRootReasons need action if they are the root cause. They end no wait: a host may be rebooting, and its node works without SSH.
-	hostRootReasons = []string{
-		hostsv1.HostUnreachableReason, hostsv1.HostKeyChangedReason, hostsv1.LoginFailedReason, hostsv1.SudoFailedReason, hostsv1.InvalidEndpointReason,
-		string(hostsv1.HostQuarantined), "MachineMissing", "ChecksFailed",
-	}
-)
+// hostRootReasons need action if they are the root cause, although they block no controller while the node works without SSH.
+var hostRootReasons = []string{
+	hostsv1.HostUnreachableReason, hostsv1.HostKeyChangedReason, hostsv1.LoginFailedReason, hostsv1.SudoFailedReason, hostsv1.InvalidEndpointReason,
+	string(hostsv1.HostQuarantined), "MachineMissing", "ChecksFailed",
+}
 
 func hostNeedsAction(object clustertree.Object, condition metav1.Condition) bool {
-	passes := object.Kind == hostsv1.HostMachineKind && HeldBy(clustertree.Tree{}, object, outcomes.Waiting).Reason == condition.Reason
-	return slices.Contains(hostKinds, object.Kind) && slices.Contains(hostRootReasons, condition.Reason) && !passes
+	passes := HeldBy(clustertree.Tree{}, object, outcomes.Waiting, outcomes.Planned).Reason == condition.Reason
+	return strings.HasPrefix(object.Kind, hostsv1.HostKind) && slices.Contains(hostRootReasons, condition.Reason) && !passes
 }
 
 // unhealthyHosts returns the problems of Hosts whose Machines are ready, which nothing else in a Cluster reports.
@@ -35,9 +33,7 @@ func unhealthyHosts(tree clustertree.Tree, object clustertree.Object) []Problem 
 		if object.Kind != clustertree.ClusterKind.Kind || !onHost || !isReady(clustertree.OfMachine(machine)) {
 			continue
 		}
-		if failed := withStatus(clustertree.Of(infra), hostsv1.HostHealthyCondition, metav1.ConditionFalse); failed != nil {
-			list = append(list, Problem{Object: clustertree.Of(infra), Condition: *failed, NeedsAction: true})
-		}
+		list = append(list, having(clustertree.Of(infra), metav1.ConditionFalse, hostsv1.HostHealthyCondition)...)
 	}
 	return list
 }

@@ -107,10 +107,10 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	}
 	owner := a.ControllerOf(object)
 	dependsOnOwner := owner != nil && !visited[owner.String()] && lacksObject(object)
-	if dependsOnOwner && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
+	if dependsOnOwner && failedWrite(a, *owner) != nil && !isReady(*owner) {
 		return owner, nil
 	}
-	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedWrite(a, object, condition) != nil {
+	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedWrite(a, object) != nil {
 		return nil, nil
 	}
 	candidates := slices.DeleteFunc(a.children(object), func(child clustertree.Object) bool {
@@ -151,7 +151,7 @@ func (a analysis) needsAction(object clustertree.Object) bool {
 	if waiting := awaitedStart(object); a.chartIsBlocked(object) || waiting != nil && lacksStart(*waiting) {
 		return true
 	}
-	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
+	return setAside(object) != nil || failedWrite(a, object) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
 		// Most problems do not prevent a deletion.
 		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition ||
 			p.Condition.Type == clusterv1.PausedCondition || len(object.Outcomes) > 0 && stopsController(p.Outcome, a.Now))
@@ -214,38 +214,17 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 	}
 }
 
-// evidenceRules return the condition with the most information on a root cause. The first result decides. Given is the
-// condition by which the object is not ready, which may only summarize others.
-var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition{
-	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
-		return cmp.Or(setAside(object), hookOwners(object, given))
-	},
-	refusalOf, pauseOrDeletion,
-	func(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-		return cmp.Or(withoutEtcd(object), updateOf(object), chartProblem(object), awaitedStart(object))
-	},
-	failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
-}
-
+// evidence returns the condition with the most information on a root cause. Given is the condition by which the object is not ready, which may
+// only summarize others. A failed topology comes before missing references, because it would create the missing objects.
 func (a analysis) evidence(object clustertree.Object, given metav1.Condition) metav1.Condition {
-	for _, rule := range evidenceRules {
-		if condition := rule(a, object, given); condition != nil {
-			return *condition
-		}
+	first := cmp.Or(setAside(object), hookOwners(object, given), refusalOf(a, object, given))
+	if first != nil || given.Type == clusterv1.PausedCondition || given.Type == clusterv1.DeletingCondition {
+		return *cmp.Or(first, &given)
 	}
-	return given
-}
-
-func pauseOrDeletion(_ analysis, _ clustertree.Object, given metav1.Condition) *metav1.Condition {
-	if given.Type == clusterv1.PausedCondition || given.Type == clusterv1.DeletingCondition {
-		return &given
-	}
-	return nil
-}
-
-// failedTopology comes before missing references, because the topology would create the missing objects.
-func failedTopology(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-	return cmp.Or(findCondition(object.Conditions, TopologyFailed), findCondition(object.Conditions, waitsForExtension))
+	problems := ActionFirst(problemsOf(a.Tree, object))
+	return *cmp.Or(withoutEtcd(object), updateOf(object), chartProblem(object), awaitedStart(object), findCondition(object.Conditions, TopologyFailed),
+		findCondition(object.Conditions, waitsForExtension), failedWrite(a, object), missingReference(problems), failedHealthCheck(object),
+		specificProblem(problems, given), specificUnknown(object, given), &given)
 }
 
 // waitsForExtension reports whether a condition has the message of a runtime extension that blocks or fails.
@@ -256,7 +235,7 @@ func waitsForExtension(c metav1.Condition) bool {
 
 // failedWrite returns the condition that reports a webhook which does not answer, or explains why Machines lack the
 // objects that their owner creates.
-func failedWrite(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+func failedWrite(a analysis, object clustertree.Object) *metav1.Condition {
 	failing := HeldBy(a.Tree, object, outcomes.Failing)
 	if failing.State == "" || failing.Reason != clusterv1.WebhookUnavailableReason && !slices.ContainsFunc(a.children(object), lacksObject) {
 		return nil
@@ -269,8 +248,8 @@ func lacksObject(machine clustertree.Object) bool {
 		slices.ContainsFunc(machine.Conditions, func(c metav1.Condition) bool { return c.Reason == clusterv1.ObjectDoesNotExistReason })
 }
 
-func missingReference(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-	for _, problem := range ActionFirst(problemsOf(a.Tree, object)) {
+func missingReference(problems []Problem) *metav1.Condition {
+	for _, problem := range problems {
 		if isMissingReference(problem.Condition) {
 			return &problem.Condition
 		}
@@ -279,7 +258,7 @@ func missingReference(a analysis, object clustertree.Object, _ metav1.Condition)
 }
 
 // failedHealthCheck also contains the reason why the owner has not replaced the Machine yet.
-func failedHealthCheck(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+func failedHealthCheck(object clustertree.Object) *metav1.Condition {
 	failed := withStatus(object, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse)
 	if failed == nil {
 		return nil
@@ -291,15 +270,14 @@ func failedHealthCheck(_ analysis, object clustertree.Object, _ metav1.Condition
 	return &explained
 }
 
-func specificProblem(a analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
-	list := ActionFirst(problemsOf(a.Tree, object))
+func specificProblem(list []Problem, given metav1.Condition) *metav1.Condition {
 	if len(list) == 0 || !list[0].NeedsAction && (summaryConditions[list[0].Condition.Type] || !summaryConditions[given.Type]) {
 		return nil
 	}
 	return &list[0].Condition
 }
 
-func specificUnknown(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
+func specificUnknown(object clustertree.Object, given metav1.Condition) *metav1.Condition {
 	if !summaryConditions[given.Type] {
 		return nil
 	}

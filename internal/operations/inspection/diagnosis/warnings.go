@@ -9,6 +9,8 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -22,10 +24,19 @@ import (
 func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	warnings := slices.Concat(controlPlaneWarnings(tree, object), unhealthyHosts(tree, object), blockedCharts(tree, object))
 	warnings = slices.Concat(warnings, settingWarnings(tree, object), refusedServices(object))
-	if ignored := withStatus(object, clusterv1.FieldsIgnoredCondition, metav1.ConditionTrue); ignored != nil {
-		warnings = append(warnings, Problem{Object: object, Condition: *ignored, NeedsAction: true})
+	warnings = append(warnings, having(object, metav1.ConditionTrue, clusterv1.FieldsIgnoredCondition)...)
+	warnings = append(warnings, having(object, metav1.ConditionFalse, etcdv1.EtcdSnapshotCurrentCondition, storagev1.VolumeBackupsCurrentCondition)...)
+	return slices.Concat(warnings, invalidStrategies(tree, object), mistypedSettings(tree, object), failedDeliveries(tree, object))
+}
+
+// having returns a problem that needs action for each of the conditions that has the status.
+func having(object clustertree.Object, status metav1.ConditionStatus, types ...string) (list []Problem) {
+	for _, conditionType := range types {
+		if found := withStatus(object, conditionType, status); found != nil {
+			list = append(list, Problem{Object: object, Condition: *found, NeedsAction: true})
+		}
 	}
-	return slices.Concat(warnings, missingSnapshots(object), invalidStrategies(tree, object), mistypedSettings(tree, object), failedDeliveries(tree, object))
+	return list
 }
 
 // controlPlaneWarnings are reported by the control plane, and concern its Machines and the Cluster too.
@@ -44,12 +55,7 @@ func controlPlaneWarnings(tree clustertree.Tree, object clustertree.Object) []Pr
 	if problem := etcdcare.Unreadable(controlPlane); problem != "" {
 		warnings = append(warnings, Problem{Object: controlPlane, Condition: conditions.False("RecordReadable", "RecordUnreadable", problem), NeedsAction: true})
 	}
-	for _, name := range []string{controlplanev1.EtcdSpaceLowCondition, clusterv1.CertificatesExpiringCondition} {
-		if found := withStatus(controlPlane, name, metav1.ConditionTrue); found != nil {
-			warnings = append(warnings, Problem{Object: controlPlane, Condition: *found, NeedsAction: true})
-		}
-	}
-	return warnings
+	return append(warnings, having(controlPlane, metav1.ConditionTrue, controlplanev1.EtcdSpaceLowCondition, clusterv1.CertificatesExpiringCondition)...)
 }
 
 // mistypedSettings covers the parts of a Cluster too. invalidStrategies reports its annotation with the effect.

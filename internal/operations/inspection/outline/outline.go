@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -164,8 +165,8 @@ func (o Options) newRow(role string, object clustertree.Object, summary string) 
 		row.Condition = changing
 	}
 	if blocked := diagnosis.BlockOf(object); blocked != nil {
-		row.mark("blocked")
 		row.Condition = blocked
+		row.Condition.Type = string(outcomes.Blocked) // the whole type would widen each line
 	}
 	if _, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]; paused {
 		row.mark("paused")
