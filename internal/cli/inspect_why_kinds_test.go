@@ -274,7 +274,8 @@ func TestWhyOfOtherKinds(t *testing.T) {
 		{only(claim), goesOn, "no IPAM provider"},
 		{only(claim + having("Ready=False PoolExhausted")), needsAction, "kubectl describe pool.ipam.example.com p -n ns"},
 
-		{only("MachineHealthCheck" + having("RemediationAllowed=False TooManyUnhealthy", blockedCheck+"RemediationRestricted")), needsAction, "spec.remediation.triggerIf"},
+		{only("MachineHealthCheck" + having("RemediationAllowed=False TooManyUnhealthy", blockedCheck+"RemediationRestricted")),
+			needsAction, "spec.remediation.triggerIf"},
 		{only("MachineHealthCheck" + having("RemediationAllowed=False InvalidSpec", blockedCheck+"InvalidSpec")), needsAction, "kubectl edit machinehealthcheck x"},
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clusters/deletion"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 )
 
 // The golden files have the creation steps and the first problems.
@@ -134,7 +135,7 @@ func TestDropRepeatedCauses(t *testing.T) {
 		"": "", "one": "one", "a: x; b: y": "a: x; b: y",
 		"APIServerPodHealthy: no Node; SchedulerPodHealthy: no Node; EtcdPodHealthy: no Node; Member x: silent": "APIServerPodHealthy: no Node; Member x: silent",
 	} {
-		if got := diagnosis.DropRepeatedCauses(text); got != want {
+		if got := foreign.DropRepeatedCauses(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

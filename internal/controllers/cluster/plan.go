@@ -101,7 +101,8 @@ func checkOwnership(s state) (decided plan.Decision, ok bool) {
 	for _, referenced := range []ReferencedObject{s.Infrastructure, s.ControlPlane} {
 		if other := referenced.OwnedBy; other != "" {
 			return plan.Block("NameTaken", fmt.Sprintf("%s %s belongs to Cluster %s; correct the reference in Cluster %s, or delete Cluster %s first",
-				referenced.Object.GetKind(), referenced.Object.GetName(), other, s.Cluster.Name, other)).For(referenced.Object.GetKind(), referenced.Object.GetName()), false
+				referenced.Object.GetKind(), referenced.Object.GetName(), other, s.Cluster.Name, other)).
+				For(referenced.Object.GetKind(), referenced.Object.GetName()), false
 		}
 	}
 	return decided, true

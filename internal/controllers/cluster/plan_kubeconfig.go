@@ -51,7 +51,8 @@ func checkKubeconfig(s state) (decided plan.Decision, ok bool) {
 			For(secretKind.Kind, credentials.SecretName(s.Cluster.Name, credentials.ClusterCA))
 	case observed.NoCA && s.controlPlaneInitialized:
 		ca := credentials.SecretName(s.Cluster.Name, credentials.ClusterCA)
-		decided = plan.Block("KubeconfigMissing", fmt.Sprintf("cannot create the kubeconfig without Secret %s/%s; restore that, %s", s.Cluster.Namespace, ca, alternative)).
+		decided = plan.Block("KubeconfigMissing", fmt.Sprintf("cannot create the kubeconfig without Secret %s/%s; restore that, %s",
+			s.Cluster.Namespace, ca, alternative)).
 			For(secretKind.Kind, ca)
 	case observed.NoCA:
 		decided = plan.Wait("WaitingForKubeconfig", fmt.Sprintf("waiting for Secret %s/%s to sign the kubeconfig; create it, %s",

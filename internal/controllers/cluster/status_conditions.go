@@ -116,7 +116,8 @@ func mirroredCondition(conditionType string, referenced ReferencedObject, source
 		return conditions.True(conditionType, yes, "")
 	}
 	object := referenced.Object
-	return conditions.False(conditionType, no, fmt.Sprintf("%s %s %s", object.GetKind(), object.GetName(), lifecycle.NotProvisioned(object.GetDeletionTimestamp() != nil)))
+	return conditions.False(conditionType, no, fmt.Sprintf("%s %s %s", object.GetKind(), object.GetName(),
+		lifecycle.NotProvisioned(object.GetDeletionTimestamp() != nil)))
 }
 
 func controlPlaneInitializedCondition(s state) metav1.Condition {

@@ -234,7 +234,8 @@ func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, p
 			return new(plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf(format, values...)).For(reference.has.Kind, reference.has.Name))
 		}
 		if reference.has.IsDefined() && (reference.has.APIGroup != kind.Group || reference.has.Kind != kind.Kind) {
-			return nil, block("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: choose another class, or create another Cluster",
+			return nil, block("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: "+
+				"choose another class, or create another Cluster",
 				reference.has.Kind, s.Class.Name, kind.Kind)
 		}
 		if reference.found == nil && reference.used {

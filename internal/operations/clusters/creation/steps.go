@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -58,7 +59,7 @@ func availabilityStep(tree clustertree.Tree) diagnosis.Step {
 	s := diagnosis.Step{Title: "Availability", Cause: "not reported yet"}
 	if available := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.AvailableCondition); available != nil {
 		s.Done = available.Status == metav1.ConditionTrue
-		s.Cause = diagnosis.DropRepeatedCauses(strings.TrimPrefix(phrase.FirstLine(available.Message), "* "))
+		s.Cause = foreign.DropRepeatedCauses(strings.TrimPrefix(phrase.FirstLine(available.Message), "* "))
 	}
 	if s.Done {
 		s.Cause = ""

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -64,7 +65,7 @@ func (e Explanation) Messages() []string {
 	for i, link := range e.Chain {
 		messages[i] = link.Condition.Message
 	}
-	return diagnosis.StateOnce(messages, e.RootCause)
+	return foreign.StateOnce(messages, e.RootCause)
 }
 
 type explainedCause struct {

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package diagnosis
+package foreign
 
 import (
 	"slices"
 	"strings"
-
-	"github.com/slipway-project/slipway/internal/system/phrase"
 )
+
+// Owners quote the messages of their parts, which come from any provider. This file shortens such text for people, and decides nothing.
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // labelsOnly accepts the names of conditions and objects with which an owner quotes a message, as in "Machine a: Ready: ".
 func labelsOnly(text string) bool {
@@ -19,7 +21,7 @@ const minRepeated = 24
 
 // StateOnce returns the messages of a chain without the parts that a later message or the root cause repeats.
 func StateOnce(messages []string, rootCause string) []string {
-	result, later := make([]string, len(messages)), phrase.OneLine(rootCause)
+	result, later := make([]string, len(messages)), oneLine(rootCause)
 	for i, message := range slices.Backward(messages) {
 		var lines []string
 		for line := range strings.SplitSeq(message, "\n") {
@@ -32,7 +34,7 @@ func StateOnce(messages []string, rootCause string) []string {
 				lines = append(lines, DropRepeatedCauses(strings.Join(parts, "; ")))
 			}
 		}
-		result[i], later = strings.Join(lines, "\n"), later+"\n"+phrase.OneLine(message)
+		result[i], later = strings.Join(lines, "\n"), later+"\n"+oneLine(message)
 	}
 	return result
 }
@@ -40,7 +42,7 @@ func StateOnce(messages []string, rootCause string) []string {
 func withoutRepeatedEnd(line, later string) string {
 	for end, more := strings.TrimLeft(line, " *"), true; more; _, end, more = strings.Cut(end, ": ") {
 		switch start := strings.TrimSuffix(line, end); {
-		case !strings.Contains(later, phrase.OneLine(end)):
+		case !strings.Contains(later, oneLine(end)):
 		case labelsOnly(start):
 			return ""
 		case len(end) >= minRepeated:
@@ -48,4 +50,16 @@ func withoutRepeatedEnd(line, later string) string {
 		}
 	}
 	return line
+}
+
+// DropRepeatedCauses removes from "a: cause; b: cause" the parts with a cause that was named before.
+func DropRepeatedCauses(text string) string {
+	seen := map[string]bool{}
+	parts := slices.DeleteFunc(strings.Split(text, "; "), func(part string) bool {
+		cause := part[strings.LastIndex(part, ": ")+1:]
+		again := seen[cause]
+		seen[cause] = true
+		return again
+	})
+	return strings.Join(parts, "; ")
 }
