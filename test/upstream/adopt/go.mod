@@ -32,7 +32,7 @@ require (
 	github.com/moby/spdystream v0.5.1 // indirect
 	github.com/onsi/gomega v1.42.1 // indirect
 	github.com/pkg/errors v0.9.1 // indirect
-	github.com/slipway-project/slipway/api v0.0.0-20270103165111-39637553f337 // indirect
+	github.com/slipway-project/slipway/api v0.0.0-20270105184329-66232dbd4136 // indirect
 	github.com/valyala/fastjson v1.6.10 // indirect
 	github.com/vincent-petithory/dataurl v1.0.0 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.45.0 // indirect
