@@ -40,7 +40,8 @@ func ErrorText(err error) string {
 	case errors.Is(err, context.Canceled):
 		return "interrupted"
 	case meta.IsNoMatchError(err):
-		return foreign.ReplaceClientText(err, "the management cluster does not serve this kind; install Slipway's kinds with: slipway controllers --install; or, if --disable has switched off its provider, start with --disable=none")
+		return foreign.ReplaceClientText(err, "the management cluster does not serve this kind; install Slipway's kinds with: slipway controllers --install; "+
+			"or, if --disable has switched off its provider, start with --disable=none")
 	case errors.As(err, &request):
 		return foreign.ReplaceClientText(err, fmt.Sprintf("%s does not answer (%s)", request.URL, InnermostText(request)))
 	}

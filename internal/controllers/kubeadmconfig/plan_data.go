@@ -302,8 +302,9 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 				certificateSecretName(s, purpose), s.Cluster.Spec.ControlPlaneRef.Kind, s.Cluster.Spec.ControlPlaneRef.Name)).
 				For(secretKind.Kind, credentials.SecretName(s.Cluster.Name, purpose)).RecheckAt(s.Now.Add(recheckInterval(s))))
 		default:
-			return blockOnCertificate(s, purpose, "CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the control plane depends on it; "+
-				credentials.HowToRestore(purpose, s.Config.Spec.ClusterConfiguration))
+			return blockOnCertificate(s, purpose, "CertificateMissing",
+				certificateSecretName(s, purpose)+" does not exist any more, and the control plane depends on it; "+
+					credentials.HowToRestore(purpose, s.Config.Spec.ClusterConfiguration))
 		}
 	}
 	if len(creates) == 0 {

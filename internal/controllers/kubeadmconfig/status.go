@@ -45,7 +45,8 @@ func certificatesAvailable(s Snapshot, outcome plan.Outcome, available bool) met
 	if available {
 		return conditions.True(condition, clusterv1.AvailableReason, "")
 	}
-	if s.Certificates == nil && (s.Config.DeletionTimestamp != nil || s.Machine != nil && isDeleting(s) || s.Cluster != nil && s.Cluster.DeletionTimestamp != nil) {
+	if s.Certificates == nil && (s.Config.DeletionTimestamp != nil || s.Machine != nil && isDeleting(s) ||
+		s.Cluster != nil && s.Cluster.DeletionTimestamp != nil) {
 		return conditions.Unknown(condition, clusterv1.AvailableUnknownReason, "not checked: "+causeMessage(s, outcome))
 	}
 	if s.Certificates == nil {

@@ -50,8 +50,9 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 			created = append(created, addDefaults(s))
 		case !certificate.Missing:
 		case len(s.FreshPairs[purpose].Cert) == 0:
-			return blockOnCertificate(s, purpose, "CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the existing Machines depend on it; "+
-				credentials.HowToRestore(purpose, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration))
+			return blockOnCertificate(s, purpose, "CertificateMissing",
+				certificateSecretName(s, purpose)+" does not exist any more, and the existing Machines depend on it; "+
+					credentials.HowToRestore(purpose, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration))
 		default:
 			created = append(created, createPair(s, purpose))
 		}

@@ -219,11 +219,13 @@ func checkReference(s state, referenced ReferencedObject, field clusterv1.Contra
 		}
 		return plan.Block(clusterv1.ObjectDeletedReason, object+" has been deleted; "+advice).For(field.Kind, field.Name), false
 	case referenced.Object == nil:
-		return plan.Wait(clusterv1.ObjectDoesNotExistReason, fmt.Sprintf("%s does not exist yet; the Machine's owner creates it, or you do for a standalone Machine", object)).
+		return plan.Wait(clusterv1.ObjectDoesNotExistReason,
+			fmt.Sprintf("%s does not exist yet; the Machine's owner creates it, or you do for a standalone Machine", object)).
 			For(field.Kind, field.Name), false
 	}
 	if owner := foreignController(s.Machine, referenced.Object); owner != nil {
-		return plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change Machine %s to refer to an object of its own", object, owner.Kind, owner.Name, s.Machine.Name)).
+		return plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change Machine %s to refer to an object of its own", object, owner.Kind, owner.Name,
+			s.Machine.Name)).
 			For(field.Kind, field.Name), false
 	}
 	return decided, true

@@ -60,7 +60,8 @@ func decide(s state) plan.Decision {
 		return lifecycle.Finish(kind, s.HealthCheck, clusterv1.MachineHealthCheckFinalizer, "no Machine has its conditions any more")
 	}
 	if s.Cluster == nil {
-		return lifecycle.WaitForCluster("ClusterNotFound", s.HealthCheck.Namespace+"/"+s.HealthCheck.Spec.ClusterName, s.HealthCheck, clusterv1.MachineHealthCheckFinalizer)
+		return lifecycle.WaitForCluster("ClusterNotFound", s.HealthCheck.Namespace+"/"+s.HealthCheck.Spec.ClusterName, s.HealthCheck,
+			clusterv1.MachineHealthCheckFinalizer)
 	}
 	if s.Cluster.DeletionTimestamp != nil && slices.Contains(s.HealthCheck.Finalizers, clusterv1.MachineHealthCheckFinalizer) {
 		return lifecycle.Finish(kind, s.HealthCheck, clusterv1.MachineHealthCheckFinalizer, "its Cluster is being deleted, and the Machines with it")

@@ -51,7 +51,8 @@ func referenceProblem(s state, referenced ReferencedObject, ref reference) *plan
 		return new(plan.Wait(clusterv1.ObjectDoesNotExistReason, object+" does not exist; create it, or correct the reference").For(ref.Kind, ref.Name))
 	case usableObject(s.Pool, referenced.Object) == nil:
 		owner := metav1.GetControllerOf(referenced.Object)
-		return new(plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change MachinePool %s to refer to an object of its own", object, owner.Kind, owner.Name, s.Pool.Name)).
+		return new(plan.Block("NameTaken", fmt.Sprintf("%s belongs to %s %s; change MachinePool %s to refer to an object of its own", object, owner.Kind,
+			owner.Name, s.Pool.Name)).
 			For(ref.Kind, ref.Name))
 	case referenced.Object.GetDeletionTimestamp() != nil:
 		return new(plan.Wait(clusterv1.DeletingReason, object+" is being deleted"))

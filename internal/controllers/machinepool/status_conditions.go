@@ -74,7 +74,8 @@ func bootstrapReadyCondition(s state) metav1.Condition {
 }
 
 func infrastructureReadyCondition(s state) metav1.Condition {
-	return mirroredCondition(clusterv1.InfrastructureReadyCondition, s.infrastructure, referenceProblem(s, s.Infrastructure, s.template.InfrastructureRef), s.provisioned(),
+	return mirroredCondition(clusterv1.InfrastructureReadyCondition, s.infrastructure, referenceProblem(s, s.Infrastructure, s.template.InfrastructureRef),
+		s.provisioned(),
 		lifecycle.NotProvisioned(s.Pool.DeletionTimestamp != nil))
 }
 

@@ -154,8 +154,9 @@ func (p Preflight) kubeadmVersionSkew() *plan.Decision {
 				p.TemplateOwner, wanted, p.controlPlaneName(), desired, versions.Full(p.ControlPlane.DesiredVersion()))))
 		}
 		if _, managed := p.Workers.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; managed {
-			return new(plan.Wait("KubeadmVersionSkew", fmt.Sprintf("%s has v%s, and kubeadm cannot join %s at v%s; Machines are created after the topology has upgraded this group",
-				p.TemplateOwner, wanted, p.controlPlaneName(), desired)))
+			return new(plan.Wait("KubeadmVersionSkew",
+				fmt.Sprintf("%s has v%s, and kubeadm cannot join %s at v%s; Machines are created after the topology has upgraded this group",
+					p.TemplateOwner, wanted, p.controlPlaneName(), desired)))
 		}
 		return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, has another minor version than %s at v%s, and kubeadm cannot join it; set the version to %s",
 			p.TemplateOwner, wanted, p.controlPlaneName(), desired, versions.Full(p.ControlPlane.DesiredVersion()))))

@@ -145,7 +145,8 @@ func (sim *Simulation) checkBlock(work blockedWork, b block, now time.Time) {
 	}
 	tree, start := sim.subjectOf(object, now)
 	if found := diagnosis.Findings(tree, start); !diagnosis.NeedsAction(found) {
-		sim.ReportViolation(InvariantBlockNeedsAction, "%s is %s for %s, but %s has the findings %q", work.controller, b.outcome, KindAndName(object), start, causes(found))
+		sim.ReportViolation(InvariantBlockNeedsAction, "%s is %s for %s, but %s has the findings %q", work.controller, b.outcome, KindAndName(object), start,
+			causes(found))
 	}
 }
 

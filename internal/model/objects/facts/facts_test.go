@@ -15,7 +15,8 @@ var conditionType = regexp.MustCompile(`^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-
 // A subject is read back as it was, or left out. It never makes a status invalid.
 func FuzzSubject(f *testing.F) {
 	for _, seed := range []Subject{
-		{}, {"Secret", "", "demo-ca"}, {"Pod", "kube-system", "etcd-a.example.com"}, {"Role", "", "system:node"}, {"Pod", "", "a_b"}, {"A.B", "", "c"}, {"Pod", "a", ""},
+		{}, {"Secret", "", "demo-ca"}, {"Pod", "kube-system", "etcd-a.example.com"}, {"Role", "", "system:node"}, {"Pod", "", "a_b"}, {"A.B", "", "c"},
+		{"Pod", "a", ""},
 	} {
 		f.Add(seed.Kind, seed.Namespace, seed.Name)
 	}

@@ -65,10 +65,11 @@ func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
 		"the owner has only reported it":    {missingTemplate, nil, acting("MachineDeployment ns/w"), false},
 		"the topology has only reported it": {missingTemplate, nil, acting("Cluster ns/a"), false},
 		"other workers change":              {missingTemplate, nil, acting("MachineDeployment ns/other"), true},
-		"the step of the owner fails":       {missingTemplate, []string{`{type: RollingOut, status: "True", message: ""}`, failing}, acting("MachineDeployment ns/w"), true},
-		"the template exists now":           {missingTemplate, []string{"missing", "created"}, nil, false},
-		"the Cluster is paused":             {missingTemplate, []string{`"False"`, `"True"`, "paused: false", "paused: true", "Blocked", "Waiting"}, nil, true},
-		"the Cluster was resumed":           {missingTemplate, []string{`"False"`, `"True"`, "Blocked", "Waiting"}, nil, false},
+		"the step of the owner fails": {missingTemplate, []string{`{type: RollingOut, status: "True", message: ""}`, failing},
+			acting("MachineDeployment ns/w"), true},
+		"the template exists now": {missingTemplate, []string{"missing", "created"}, nil, false},
+		"the Cluster is paused":   {missingTemplate, []string{`"False"`, `"True"`, "paused: false", "paused: true", "Blocked", "Waiting"}, nil, true},
+		"the Cluster was resumed": {missingTemplate, []string{`"False"`, `"True"`, "Blocked", "Waiting"}, nil, false},
 	} {
 		content, err := manifest.Read([]byte(strings.NewReplacer(test.edits...).Replace(test.objects)))
 		if err != nil {

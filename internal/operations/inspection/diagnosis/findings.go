@@ -145,7 +145,8 @@ func (a analysis) levelOf(root Problem) Level {
 		return Failed
 	case root.NeedsAction && !root.Overdue:
 		return Blocked
-	case root.Outcome.State == outcomes.Planned, root.IsHeld(), c.Reason == volumes.MovingReason, c.Reason == configv1.BuildingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
+	case root.Outcome.State == outcomes.Planned, root.IsHeld(), c.Reason == volumes.MovingReason, c.Reason == configv1.BuildingReason,
+		care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
 		root.Proceeds(), c.Type == clusterv1.TopologyReconciledCondition && reconciling.TopologyIsApplied(c):
 		return Planned
 	}

@@ -257,7 +257,8 @@ func (a Advisor) forEndpoint(cause diagnosis.Problem) []Suggestion {
 
 func (a Advisor) forDeletedReference(cause diagnosis.Problem) []Suggestion {
 	if cause.Kind == clustertree.MachineKind.Kind && a.Tree.InfraMachines[cause.GetName()] != nil {
-		return []Suggestion{advice("its node keeps running; restore the deleted object, or replace the Machine:"), deleteMachine(cause.GetNamespace(), cause.GetName())}
+		return []Suggestion{advice("its node keeps running; restore the deleted object, or replace the Machine:"),
+			deleteMachine(cause.GetNamespace(), cause.GetName())}
 	} else if cause.Kind == clustertree.MachineKind.Kind {
 		return []Suggestion{advice("the infrastructure of the Machine was deleted; replace the Machine:"), deleteMachine(cause.GetNamespace(), cause.GetName())}
 	}
