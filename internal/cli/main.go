@@ -15,6 +15,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -49,6 +50,8 @@ type tool struct {
 	windowNotice string
 	// build replaces nodeimage.BuildAll in tests.
 	build func(context.Context, buildenv.Options, func(buildenv.Image), ...nodeimage.Build) error
+	// warnedOf is the last block that a command has warned of.
+	warnedOf outcomes.Outcome
 }
 
 func (t *tool) run(ctx context.Context, arguments []string) int {

@@ -118,6 +118,8 @@ func (t *tool) printRollout(ctx context.Context, m *managementCluster, key clien
 	}
 	if problems := diagnosis.WithoutOutdated(tree, status.Problems(tree), nil); len(problems) > 0 && problems[0].NeedsAction {
 		t.warnf("%s", diagnosis.ProblemSummary(problems[0]))
+	} else {
+		t.warnOfBlock(tree)
 	}
 	return nil
 }

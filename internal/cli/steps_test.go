@@ -9,8 +9,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/clusters/deletion"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -138,5 +141,20 @@ func TestDropRepeatedCauses(t *testing.T) {
 		if got := foreign.DropRepeatedCauses(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestCompleteChangeWarnsOfABlock(t *testing.T) {
+	tree, _ := readRecordedTree(t, "testdata/objects/ready.yaml")
+	var out strings.Builder
+	tool := &tool{err: &out}
+	if tool.warnOfBlock(tree); out.Len() > 0 {
+		t.Errorf("a ready cluster has the warning %q", out.String())
+	}
+	blocked := outcomes.New("machine", outcomes.Blocked, facts.Subject{}, "NoTableKnowsThis", "restore it")
+	meta.SetStatusCondition(&tree.Machines[0].Status.Conditions, blocked.Condition)
+	tool.warnOfBlock(tree)
+	if tool.warnOfBlock(tree); strings.Count(out.String(), "restore it; see: slipway why cluster/demo") != 1 {
+		t.Errorf("want one warning, got %q", out.String())
 	}
 }

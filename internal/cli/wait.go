@@ -105,6 +105,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		showSteps(p, list)
 		if diagnosis.AllDone(list) {
 			p.done("")
+			t.warnOfBlock(current)
 			return nil
 		}
 		deadline, _ := waiting.Deadline()
@@ -125,6 +126,17 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		}
 		graceLeft = cmp.Or(next, time.Minute) // a failure or a wait that lasts causes no event
 	}
+}
+
+// warnOfBlock is for a change that is complete although a controller of its cluster is stopped. A wait in several phases warns once.
+func (t *tool) warnOfBlock(tree clustertree.Tree) {
+	stopped := diagnosis.Stopped(tree, clustertree.OfCluster(tree.Cluster))
+	if len(stopped) == 0 || t.warnedOf == stopped[0].Outcome {
+		return
+	}
+	t.warnedOf = stopped[0].Outcome
+	t.warnf("Cluster %s needs action: %s; see: %s", tree.Cluster.Name, diagnosis.ProblemSummary(stopped[0]),
+		shell.Command("slipway why cluster/%s%s", tree.Cluster.Name, operations.NamespaceFlag(tree.Cluster.Namespace)))
 }
 
 // confirmedProblems reads without a cache, whose kinds can lag behind each other. After a failed read, the wait asks again.

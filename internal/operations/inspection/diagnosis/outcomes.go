@@ -91,6 +91,11 @@ func (a analysis) stopped(start clustertree.Object) (list []Problem) {
 	return list
 }
 
+// Stopped returns the stopped controllers of an object and its parts, unless a user has reacted.
+func Stopped(tree clustertree.Tree, start clustertree.Object) []Problem {
+	return slices.DeleteFunc(WithoutOutdated(tree, analysis{tree}.stopped(start), nil), func(p Problem) bool { return !p.NeedsAction })
+}
+
 // withOutcomes lets no chain end without a need for action while a controller is stopped, or while a wait is overdue.
 func (a analysis) withOutcomes(start clustertree.Object, chain Chain) Chain {
 	root, last := chain.root(), len(chain.Problems)-1

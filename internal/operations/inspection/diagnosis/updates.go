@@ -19,9 +19,7 @@ const updateController = "machineupdate"
 
 // UpdateStopped reports whether the rollout in place of a control plane or MachineDeployment waits for a user.
 func UpdateStopped(tree clustertree.Tree, owner clustertree.Object) bool {
-	return slices.ContainsFunc(WithoutOutdated(tree, analysis{tree}.stopped(owner), nil), func(p Problem) bool {
-		return p.NeedsAction && (inplace.NeedsNewMachines.Holds(p.Facts) || StoppedMachine(tree, p) != nil)
-	})
+	return slices.ContainsFunc(Stopped(tree, owner), func(p Problem) bool { return inplace.NeedsNewMachines.Holds(p.Facts) || StoppedMachine(tree, p) != nil })
 }
 
 // invalidStrategies warns before the next rollout, at which the controllers would report the mistake.
