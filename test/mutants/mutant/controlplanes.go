@@ -104,7 +104,8 @@ var controlPlaneMutants = []Mutant{
 		New:         "return true",
 	},
 	{
-		Name: "no-control-plane-rollout", Invariant: "the clusters converge", Step: "upgrades the control plane", Scenario: "upgrade of control plane and workers at once",
+		Name: "no-control-plane-rollout", Invariant: "a run without faults needs no action", Step: "upgrades the control plane",
+		Scenario:    "upgrade of control plane and workers at once",
 		Description: "a complete control plane does not replace outdated Machines",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_scale.go",
 		Old:         "rollout := missing == 0 && s.maxSurge > 0 && len(s.outdated) > 0",

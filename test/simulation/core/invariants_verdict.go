@@ -52,6 +52,17 @@ func IsOrdinary(step Step) bool { return ordinarySteps[step.Name] }
 // NoteFault is for a fault, or a need for the user's decision, that is no step.
 func (sim *Simulation) NoteFault() { sim.hadFault = true }
 
+// versionsDiffer reports whether the user has upgraded only one group of a cluster without a class. Its workers may then have to wait for the user.
+func (sim *Simulation) versionsDiffer() bool {
+	controlPlane, workers := sim.Find(ControlPlaneKind, ControlPlaneName), sim.Find(DeploymentKind, WorkersName)
+	if sim.OfClass || controlPlane == nil || workers == nil {
+		return false
+	}
+	one, _, _ := unstructured.NestedString(controlPlane.Object, "spec", "version")
+	other, _, _ := unstructured.NestedString(workers.Object, "spec", "template", "spec", "version")
+	return one != other
+}
+
 // blockedWork is an object for which the last plan of a controller was Blocked.
 type blockedWork struct {
 	controller string

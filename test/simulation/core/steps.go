@@ -64,6 +64,9 @@ func AddSteps(groups ...map[string]StepType) {
 					sim.NoteFault()
 				}
 				do(sim, step)
+				if !sim.hadFault && sim.versionsDiffer() {
+					sim.NoteFault()
+				}
 			}
 			StepTypes[name] = stepType
 		}

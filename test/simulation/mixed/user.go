@@ -58,7 +58,7 @@ func (m *run) runUser() {
 	user.lastAnswer = fmt.Sprintf("%s; needs action: %t; %v", why.RootCause, why.NeedsAction, why.Next)
 	sim.Invariants.CheckNoSecret(user.lastAnswer, "an advice")
 	sim.Logf("why: %s", user.lastAnswer)
-	if choices := m.alternatives(why); why.NeedsAction && len(choices) > 0 {
+	if choices := m.alternatives(why); why.NeedsAction && !why.Overdue && len(choices) > 0 { // advice must not take half an hour
 		sim.Random.Shuffle(len(choices), func(i, j int) { choices[i], choices[j] = choices[j], choices[i] })
 		chosen := slices.MinFunc(choices, func(a, b alternative) int { return user.tried[a.name] - user.tried[b.name] })
 		sim.Logf("* the user follows the advice: %s", chosen.name)

@@ -12,7 +12,7 @@ var Kind = &core.Kind{Name: "windows", SeedsInCI: uint64(len(changes)), DrawRand
 
 func init() {
 	core.AddSteps(windowSteps)
-	core.MarkOrdinary(noSurgeStep, ageStep, overrideStep, patchStep)
+	core.MarkOrdinary(noSurgeStep, ageStep, overrideStep)
 }
 
 // The invariants that these runs add.
