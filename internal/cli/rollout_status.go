@@ -153,6 +153,7 @@ func (t *tool) waitForRollout(ctx context.Context, m *managementCluster, key cli
 		return err
 	}
 	p.done("")
+	t.warnOfBlock(tree)
 	p.println("%s", status.Summary(tree))
 	return nil
 }

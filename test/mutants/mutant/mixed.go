@@ -73,7 +73,7 @@ var mixedMutants = []Mutant{
 		Scenario:    "a correction needs new Machines",
 		Description: "the advice of a Machine hides the refusal of its owner",
 		File:        "internal/operations/inspection/diagnosis/rootcause.go",
-		Old:         "if a.refusesCorrection(object) {",
-		New:         "if false {",
+		Old:         "if a.needsAction(object) || updateOf",
+		New:         "if updateOf",
 	},
 }

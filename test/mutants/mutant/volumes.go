@@ -67,6 +67,7 @@ var transferMutants = []Mutant{
 	{
 		Name: "move-beside-the-writer", Invariant: "a claim has a whole copy",
 		Scenario:    "an upgrade takes the volume along",
+		Seed:        140,
 		Description: "the last pass does not wait for the end of the Pods",
 		File:        "internal/controllers/volumetask/state.go",
 		Old:         `return pod.Spec.NodeName != ""`,

@@ -99,8 +99,8 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if a.Cluster != nil && conditions.HasStatus(a.Cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue) {
 		return new(clustertree.OfCluster(a.Cluster)), nil
 	}
-	if a.refusesCorrection(object) {
-		return nil, nil
+	if slices.ContainsFunc(object.Conditions, TopologyFailed) && a.hasFailedUpdate(object) {
+		return nil, nil // no correction of the update gets through
 	}
 	if hostcare.RecordOf(object).OutOfService() && updateOf(object) != nil {
 		return nil, nil // its Host may be off on purpose

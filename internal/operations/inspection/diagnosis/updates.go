@@ -85,16 +85,6 @@ func StoppedMachine(tree clustertree.Tree, p Problem) *clusterv1.Machine {
 	return nil
 }
 
-// refusesCorrection reports whether the owner of a failed update is blocked for another reason. The advice of the Machine has no effect then.
-func (a analysis) refusesCorrection(owner clustertree.Object) bool {
-	return slices.ContainsFunc(problemsOf(a.Tree, owner), func(p Problem) bool {
-		if owner.Kind == clustertree.ClusterKind.Kind {
-			return TopologyFailed(p.Condition)
-		}
-		return p.NeedsAction && p.Outcome.Reason == inplace.NotPossibleReason
-	}) && a.hasFailedUpdate(owner)
-}
-
 func (a analysis) hasFailedUpdate(object clustertree.Object) bool {
 	return inplace.RecordOf(object).Ended() || slices.ContainsFunc(a.children(object), a.hasFailedUpdate)
 }
