@@ -31,7 +31,7 @@ type Status struct{}
 // Snapshot is the input of a plan.
 type Snapshot struct {
 	Now time.Time
-	// Cluster is nil unless it asks for approvals, or has an outcome of this controller.
+	// Cluster is nil unless it asks for approvals.
 	Cluster *clusterv1.Cluster
 	// ControlPlane is nil for other kinds.
 	ControlPlane *controlplanev1.KubeadmControlPlane

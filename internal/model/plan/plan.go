@@ -60,7 +60,7 @@ type Outcome struct {
 	Awaited facts.Subject `json:",omitzero"`
 	// Planned marks a wait that may take any time. Other waits need action when they last far longer than usual.
 	Planned bool `json:",omitempty"`
-	// Fact tells apart the cases of one Reason. The engine publishes it with Awaited as its subject.
+	// Fact distinguishes the cases of one Reason. The engine publishes it with Awaited as its subject.
 	Fact facts.Name `json:",omitempty"`
 }
 

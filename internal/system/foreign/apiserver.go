@@ -26,7 +26,7 @@ func ForbiddenByPolicy(err error) string {
 // DeniedByAdmission reports whether a webhook or a policy has refused a request.
 func DeniedByAdmission(err error) bool { return errorHas(err, "denied the request", "denied request") }
 
-// LacksRightToDelete tells a refusal by RBAC from one by admission.
+// LacksRightToDelete distinguishes a refusal by RBAC from one by admission.
 func LacksRightToDelete(err error) bool { return errorHas(err, "cannot delete resource") }
 
 // WebhookNotCalled reports whether the API server could not call an admission webhook. It reports that as any internal error.

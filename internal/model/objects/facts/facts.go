@@ -3,7 +3,7 @@
 // Package facts gives a condition of its own to each detail that a program needs from a status, so that no code reads a message.
 //
 // A condition has no field for the object that it is about, and Slipway adds no fields to the kinds of Cluster API. So its type ends with that
-// object, as in slipway.dev/AddonFails.Pod.kube-system_coredns-x7k2p.
+// object, as in slipway.dev/AddonPod.Pod.kube-system_coredns-x7k2p.
 package facts
 
 import (
