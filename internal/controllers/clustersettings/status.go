@@ -3,7 +3,9 @@
 package clustersettings
 
 import (
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -56,14 +58,33 @@ func removingConditions(s Snapshot, members []member) []metav1.Condition {
 	}
 	observed := s.Settings.Status.Conditions
 	next := []metav1.Condition{conditions.True(RemovingCondition, removedReason, strings.Join(sets.List(fields), ", "))}
-	for _, field := range sets.List(fields) {
-		fact := removesValue.Condition(facts.Subject{Kind: "Field", Name: field}, "")
+	for _, subject := range fieldSubjects(sets.List(fields)) {
+		fact := removesValue.Condition(subject, "")
 		if conditions.Find(observed, fact.Type) == nil {
 			observed = nil
 		}
 		next = append(next, fact)
 	}
 	return conditions.Update(observed, s.Settings.Generation, s.Now, next...)
+}
+
+// maxNamedFields leaves room for the other conditions, of which the API allows 32.
+const maxNamedFields = 16
+
+// fieldSubjects gives one digest to the fields that do not fit into a status. Any change among those restarts the wait, which errs on the safe side.
+func fieldSubjects(fields []string) (subjects []facts.Subject) {
+	var rest []string
+	for _, field := range fields {
+		if subject := (facts.Subject{Kind: "Field", Name: field}); len(subjects) < maxNamedFields && removesValue.CanName(subject) {
+			subjects = append(subjects, subject)
+		} else {
+			rest = append(rest, field)
+		}
+	}
+	if len(rest) == 0 {
+		return subjects
+	}
+	return append(subjects, facts.Subject{Kind: "Fields", Name: fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(rest, "\n"))))})
 }
 
 const removedReason = "SettingsRemoved"

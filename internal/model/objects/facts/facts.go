@@ -84,6 +84,11 @@ func (n Name) Condition(subject Subject, reason string) metav1.Condition {
 	return metav1.Condition{Type: Type(Domain+"/"+string(n), subject), Status: metav1.ConditionTrue, Reason: reason}
 }
 
+// CanName reports whether the type of this fact can hold a subject.
+func (n Name) CanName(subject Subject) bool {
+	return n.Condition(subject, "").Type != n.Condition(Subject{}, "").Type
+}
+
 // In returns the facts with this name among conditions.
 func (n Name) In(conditions []metav1.Condition) (found []Fact) {
 	for _, c := range conditions {
