@@ -42,6 +42,8 @@
 
 # Bounds
 
+- {crds: [clusters], path: status.conditions, kind: bound, what: "maxItems: 64",
+   reason: "Ours: each controller of a Cluster may publish its outcome beside upstream's conditions."}
 - {crds: [clusters, clusterclasses, machinedeployments, machinepools, kubeadmcontrolplanes], path: status.observedGeneration, kind: bound, what: "minimum: 0",
    reason: "Upstream's minimum of 1 would refuse the default status."}
 - {crds: [machinesets, machinedeployments, machinepools], path: spec.replicas, kind: bound, what: "minimum: 0", reason: "Ours: upstream accepts a negative number, which nobody can make Machines for."}

@@ -88,6 +88,9 @@ func compareSchemas(path string, theirs, ours object) []difference {
 			// The default status of some kinds needs the generation 0.
 			case !theyHave && additionKinds[key] != "", path == "status.observedGeneration" && key == "minimum" && our == 0.0 && their == 1.0:
 				report(additionKinds[key], "%s: %v", key, our)
+			// Room for more conditions refuses no status that upstream accepts.
+			case path == "status.conditions" && key == "maxItems" && our == 64.0 && their == 32.0:
+				report("bound", "%s: %v", key, our)
 			case !reflect.DeepEqual(their, our):
 				report("changed", "%s: upstream has %v, we have %v", key, their, our)
 			}

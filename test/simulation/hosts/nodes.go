@@ -96,6 +96,7 @@ func (s *site) setFailed(name string, failed bool) {
 	status := ""
 	if failed {
 		status = "False"
+		s.NoteFault()
 	}
 	s.setCondition(name, clusterv1.HealthCheckSucceededCondition, status, clusterv1.UnhealthyNodeReason)
 	s.setCondition(name, clusterv1.OwnerRemediatedCondition, status, repair.WaitingReason)

@@ -150,7 +150,7 @@ func TestMutantsRepeatNoSeed(t *testing.T) {
 
 // Each mutant needs a unique name, a description, and an existing invariant, step and scenario.
 func TestMutantsAreDocumented(t *testing.T) {
-	paths := []string{"../core/invariants.go"}
+	paths := []string{"../core/invariants.go", "../core/invariants_verdict.go"}
 	for _, kind := range simulation.Kinds[1:] {
 		paths = append(paths, "../"+kind.Name+"/kind.go")
 	}
