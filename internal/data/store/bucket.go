@@ -67,7 +67,7 @@ func Bucket(spec etcdv1.S3Store, entries map[string][]byte) (*Store, error) {
 	}
 	client, err := minio.NewCore(server.Host, &minio.Options{
 		Creds:  credentials.NewStaticV4(entry(AccessKeyEntry), entry(SecretKeyEntry), entry(SessionTokenEntry)),
-		Secure: server.Scheme == "https", Region: spec.Region, Transport: limitedAnswers{transport}, MaxRetries: 3,
+		Secure: server.Scheme == "https", Region: spec.Region, Transport: limitedAnswers{returnedBodies{transport}}, MaxRetries: 3,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %s: %w", spec.Endpoint, err)
