@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// returnedBodies stops the reads of a request's body when its answer has come. net/http may go on reading after an early answer, while
+// returnedBodies stops the reads of a request's body when its answer has come. net/http may still read after an early answer, while
 // the S3 library rewinds the same body for its next attempt, which would then lack bytes.
 type returnedBodies struct{ http.RoundTripper }
 
