@@ -214,8 +214,11 @@ func checkReference(s state, referenced ReferencedObject, field clusterv1.Contra
 			For(field.Kind, field.Name).RecheckAt(s.Now.Add(recheckInterval)), false
 	case referenced.Object == nil && wasUsed:
 		advice := fmt.Sprintf("delete Machine %s, so that its owner creates another", s.Machine.Name)
-		if field == s.Machine.Spec.Bootstrap.ConfigRef { // the host still runs, with its data
-			advice = "restore it from a backup of the management cluster, or " + advice
+		// The host still runs, with its data. Only slipway why knows whether etcd can lose a member.
+		if restore := "restore it from a backup of the management cluster"; field == s.Machine.Spec.Bootstrap.ConfigRef && machines.IsControlPlane(s.Machine) {
+			advice = restore
+		} else if field == s.Machine.Spec.Bootstrap.ConfigRef {
+			advice = restore + ", or " + advice
 		}
 		return plan.Block(clusterv1.ObjectDeletedReason, object+" has been deleted; "+advice).For(field.Kind, field.Name), false
 	case referenced.Object == nil:

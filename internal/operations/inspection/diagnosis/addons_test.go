@@ -5,9 +5,13 @@ package diagnosis
 import (
 	"slices"
 	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
@@ -23,5 +27,16 @@ func TestRefusedServiceIsAFinding(t *testing.T) {
 		}) != (warning != "") {
 			t.Errorf("with the warning %q, the findings are %v", warning, found)
 		}
+	}
+}
+
+func TestPodsOfANewNodeAreANormalStep(t *testing.T) {
+	now, cluster := time.Now(), &clusterv1.Cluster{}
+	starting := conditions.False(addons.ReadyCondition, addons.StartingReason, "")
+	starting.LastTransitionTime = metav1.NewTime(now)
+	cluster.Status.Conditions = []metav1.Condition{starting}
+	tree := clustertree.Tree{Cluster: cluster, Now: now}
+	if until := OrdinaryUntil(tree, AddonProblems(tree)[0]); !until.After(now) || until.After(now.Add(addons.QuietPeriod)) {
+		t.Errorf("the start is normal for %s", until.Sub(now))
 	}
 }

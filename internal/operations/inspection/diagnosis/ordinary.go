@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
@@ -25,7 +26,7 @@ const usualStart, usualStop, usualReaction = 5 * time.Minute, time.Minute, 20 * 
 // ordinaryReasons occur in each creation and rollout. Another reason may be a failure, unless its controller only waits.
 var ordinaryReasons = []string{
 	"NotReady", "NotAvailable", "NotProvisioned", "NotCompleted", "Provisioning", "LoadingImages", "Bootstrapping",
-	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy", "NotObserved", "HealthUnknown", "AvailableUnknown",
+	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy", "NotObserved", "HealthUnknown", "AvailableUnknown", addons.StartingReason,
 	clusterv1.RollingOutReason, clusterv1.ScalingUpReason, clusterv1.ScalingDownReason, clusterv1.DeletingReason, "DrainingNode", "DeletingNode",
 }
 
@@ -73,7 +74,7 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		}
 	}
 	// Between two Machines of a rollout, all are ready. Their owners report that with a delay.
-	between := negativePolarityConditions[c.Type] || c.Type == clusterv1.MachinesReadyCondition
+	between := negativePolarityConditions[c.Type] || c.Type == clusterv1.MachinesReadyCondition || IsAboutAddons(c)
 	switch {
 	case c.Reason == "NotReported", len(limits) == 0 && between && c.LastTransitionTime.After(lastReady):
 		limits = append(limits, c.LastTransitionTime.Add(usualReaction))

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/settings"
@@ -193,7 +194,8 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forUpdate(cause); steps != nil {
 		return steps
 	}
-	if missing := a.missingReference(cause.Object); missing != nil && cause.Condition.Type != clusterv1.PausedCondition {
+	missing, awaited := a.missingReference(cause.Object), cause.Outcome.Awaited.Name
+	if missing != nil && cause.Condition.Type != clusterv1.PausedCondition && (cause.Outcome.State != outcomes.Blocked || awaited == "" || awaited == missing.Name) {
 		return append(suggestCreation(*missing), a.edit(cause.Object))
 	}
 	if diagnosis.TopologyFailed(cause.Condition) {
