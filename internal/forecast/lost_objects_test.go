@@ -27,8 +27,10 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
 )
 
@@ -153,6 +155,59 @@ func TestLostTemplateOfOwnClassIsNamed(t *testing.T) {
 	p.delete(template)
 	if p.runFor(time.Minute, nil); !p.isNamed(template) {
 		t.Errorf("the verdict does not name it: %v", p.findings())
+	}
+}
+
+func TestLostTemplateWithoutClassIsNamed(t *testing.T) {
+	running := newSimulatorWith(t, Options{Controllers: watchfulControllers()})
+	running.applyAndRun(t, creation.Manifests(creation.Spec{
+		Namespace: "default", Name: "demo", Version: "v1.37.1", ControlPlanes: 1, Workers: 1, PodCIDR: creation.DefaultPodCIDR, ServiceCIDR: creation.DefaultServiceCIDR,
+	}))
+	templates := slices.DeleteFunc(running.objects(), func(object *unstructured.Unstructured) bool { return !strings.HasSuffix(object.GetKind(), "Template") })
+	if len(templates) != 3 {
+		t.Fatalf("the cluster has %d templates, want 3", len(templates))
+	}
+	for _, template := range templates {
+		p := newProcess(t, running)
+		p.delete(template)
+		p.runFor(time.Minute, nil)
+		if found := p.findings(); len(found) != 1 || !found[0].NeedsAction || !strings.HasPrefix(found[0].Condition.Message, subjectOf(template).String()+" has been") {
+			t.Errorf("without %s, the findings are %v", subjectOf(template), found)
+		}
+		again := template.DeepCopy()
+		again.SetUID("")
+		again.SetResourceVersion("")
+		if err := p.Store.Create(t.Context(), again); err != nil {
+			t.Fatal(err)
+		}
+		if p.runFor(time.Minute, nil); len(p.findings()) > 0 {
+			t.Errorf("%s is back, and the findings are %v", subjectOf(template), p.findings())
+		}
+	}
+
+	// The advice belongs to the root cause.
+	p := newProcess(t, running)
+	p.delete(p.find(secretKind.GroupKind(), "demo-sa"))
+	p.runFor(time.Minute, nil)
+	tree, err := clustertree.New(p.objects(), demoKey.Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	advisor := remedy.Advisor{Tree: tree, ReadTemplate: func(schema.GroupKind, string) (*unstructured.Unstructured, error) { return nil, nil }}
+	expectText(t, fmt.Sprint(advisor.Explain(clustertree.Of(tree.ControlPlane)).Next), "Secret", "!DockerMachineTemplate")
+}
+
+// Commands print the message without the guards of slipway why.
+func TestLostConfigAdvisesNoDeletionOfAControlPlane(t *testing.T) {
+	running := runningCluster(t, builtin.Containers)
+	for _, config := range running.Store.All(schema.GroupKind{Group: "bootstrap.cluster.x-k8s.io", Kind: "KubeadmConfig"}) {
+		p := newProcess(t, running)
+		p.delete(config)
+		p.runFor(10*time.Second, nil)
+		_, ofControlPlane := config.GetLabels()[clusterv1.MachineControlPlaneLabel]
+		if found := p.findings(); len(found) == 0 || strings.Contains(found[0].Condition.Message, "delete Machine") == ofControlPlane {
+			t.Errorf("without %s, the findings are %v", subjectOf(config), found)
+		}
 	}
 }
 

@@ -65,6 +65,8 @@ type Snapshot struct {
 	// Objects are the objects that each Machine refers to, by name of the Machine.
 	Objects  map[string]MachineObjects
 	Template plan.Known[*contract.Object]
+	// TemplateDeleted is true if it does not exist. Other errors of its read may pass.
+	TemplateDeleted bool `json:",omitempty"`
 	// RunningTemplate is that of runningMachine; nil if there is none, or it is deleted.
 	RunningTemplate *plan.Known[*contract.Object]
 	// Answers of an extension about updates in place, by name of the Machine.
@@ -193,7 +195,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, err
 	}
 	ref := controlPlane.Spec.MachineTemplate.Spec.InfrastructureRef
-	s.Template = observeTemplate(ctx, reader, ref, key.Namespace)
+	s.Template, s.TemplateDeleted = observeTemplate(ctx, reader, ref, key.Namespace)
 	if model := runningMachine(s); model != nil {
 		template, err := reader.Contract(ctx, "InfraMachineTemplate", contract.RefFrom(s.Objects[model.Name].Infrastructure.template()), key.Namespace)
 		if !apierrors.IsNotFound(err) {
@@ -364,10 +366,11 @@ func startInfrastructureWatch(ctx context.Context, reader engine.Reader, s Snaps
 	_, _ = reader.Contract(ctx, "InfraMachine", contract.Ref{APIGroup: cloned.Group, Kind: cloned.Kind, Name: template.GetName()}, s.ControlPlane.Namespace)
 }
 
-func observeTemplate(ctx context.Context, reader engine.Reader, ref clusterv1.ContractVersionedObjectReference, namespace string) plan.Known[*contract.Object] {
+func observeTemplate(ctx context.Context, reader engine.Reader, ref clusterv1.ContractVersionedObjectReference, namespace string,
+) (_ plan.Known[*contract.Object], missing bool) {
 	object, err := reader.Contract(ctx, "InfraMachineTemplate", contract.RefFrom(ref), namespace)
-	if apierrors.IsNotFound(err) {
+	if missing = apierrors.IsNotFound(err); missing {
 		err = fmt.Errorf("%s %s/%s does not exist", ref.Kind, namespace, ref.Name)
 	}
-	return plan.Observed(object, err, reader.Now())
+	return plan.Observed(object, err, reader.Now()), missing
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
@@ -56,6 +57,9 @@ func status(s *state, outcome plan.Outcome) controlplanev1.KubeadmControlPlaneSt
 	}
 	if low := etcdSpaceLowCondition(s); low != nil {
 		wanted = append(wanted, *low)
+	}
+	if ref := s.ControlPlane.Spec.MachineTemplate.Spec.InfrastructureRef; s.TemplateDeleted && len(running) > 0 {
+		wanted = append(wanted, machines.LacksTemplate.Condition(facts.Subject{Kind: ref.Kind, Name: ref.Name}, ""))
 	}
 	wanted = append(wanted, defaultsConditions(s)...)
 	result.Conditions = conditions.Update(s.ControlPlane.Status.Conditions, s.ControlPlane.Generation, s.Now, append(wanted,

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -26,12 +27,25 @@ func missingTemplateBlock(s state) *plan.Decision {
 	if problem == "" || len(s.owned) >= s.replicas && !incomplete {
 		return nil
 	}
-	ref := s.MachineSet.Spec.Template.Spec.InfrastructureRef
-	if s.InfrastructureTemplate.OK() {
-		ref = s.MachineSet.Spec.Template.Spec.Bootstrap.ConfigRef
-	}
+	ref := unreadTemplate(s, &s.MachineSet.Spec.Template.Spec)
 	return new(plan.Block("TemplateNotAvailable", problem+"; create it, or correct the reference in spec.template of MachineSet "+s.MachineSet.Name).
 		For(ref.Kind, ref.Name))
+}
+
+func unreadTemplate(s state, spec *clusterv1.MachineSpec) clusterv1.ContractVersionedObjectReference {
+	if s.InfrastructureTemplate.OK() {
+		return spec.Bootstrap.ConfigRef
+	}
+	return spec.InfrastructureRef
+}
+
+// lackingTemplate ignores a template that the MachineDeployment has replaced, because tools prune that one during the rollout.
+func lackingTemplate(s state) []metav1.Condition {
+	ref := unreadTemplate(s, &s.MachineSet.Spec.Template.Spec)
+	if !s.TemplateDeleted || len(s.active) == 0 || s.Deployment != nil && unreadTemplate(s, &s.Deployment.Spec.Template.Spec) != ref {
+		return nil
+	}
+	return []metav1.Condition{machines.LacksTemplate.Condition(facts.Subject{Kind: ref.Kind, Name: ref.Name}, "")}
 }
 
 // missingTemplate explains which template cannot be read; empty if both can.

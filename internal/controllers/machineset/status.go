@@ -46,6 +46,7 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
 		fact := machines.AwaitsUpgrade.Condition(facts.Subject{}, "")
 		shown.Conditions = append(shown.Conditions, conditions.Update(s.MachineSet.Status.Conditions, s.MachineSet.Generation, s.Now, fact)...)
 	}
+	shown.Conditions = append(shown.Conditions, conditions.Update(s.MachineSet.Status.Conditions, s.MachineSet.Generation, s.Now, lackingTemplate(s)...)...)
 	if machines.FailedCheck(outcome) != "" && len(s.owned) < s.replicas {
 		shown.Deprecated = failedPreflightStatus(s, shown)
 	}

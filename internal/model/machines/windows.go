@@ -35,6 +35,9 @@ func ControlPlaneVersion(machine *clusterv1.Machine) string {
 // TemplateDeletedReason is in the condition ScalingUp of a MachineSet that cannot create Machines between windows.
 const TemplateDeletedReason = "TemplateDeleted"
 
+// LacksTemplate is the fact of a group whose Machines run, and whose template for the next one does not exist. Its subject is the template.
+const LacksTemplate facts.Name = "LacksTemplate"
+
 // KeepsTemplate reports whether a MachineSet scales and repairs with its own template between windows, so that neither starts an upgrade.
 // begun is true if a Machine has the template of the MachineDeployment.
 func KeepsTemplate(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment, controlPlane []string, begun bool) bool {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/objects/reconciling"
@@ -222,6 +223,7 @@ func (a analysis) risks() (list []Problem) {
 	}
 	for _, object := range a.Objects() {
 		add(object, hosts.BundleCondition)
+		list = append(list, lackingTemplate(object)...)
 		if len(a.Machines) == 0 { // they were not read
 			add(object, hostsv1.HostHealthyCondition)
 		}
@@ -232,4 +234,14 @@ func (a analysis) risks() (list []Problem) {
 		}
 	}
 	return list
+}
+
+// lackingTemplate leaves the report to the outcome once the template is needed.
+func lackingTemplate(group clustertree.Object) []Problem {
+	fact, lacks := machines.LacksTemplate.First(group.Facts)
+	if !lacks || slices.ContainsFunc(group.Outcomes, func(o outcomes.Outcome) bool { return o.Awaited == fact.Subject }) {
+		return nil
+	}
+	message := fact.Subject.String() + " has been deleted, so no Machine can be added or replaced; apply it again, or refer to another template"
+	return []Problem{{Object: group, Condition: conditions.False("TemplatesExist", machines.TemplateDeletedReason, message), NeedsAction: true}}
 }
