@@ -161,7 +161,8 @@ func TestLostTemplateOfOwnClassIsNamed(t *testing.T) {
 func TestLostTemplateWithoutClassIsNamed(t *testing.T) {
 	running := newSimulatorWith(t, Options{Controllers: watchfulControllers()})
 	running.applyAndRun(t, creation.Manifests(creation.Spec{
-		Namespace: "default", Name: "demo", Version: "v1.37.1", ControlPlanes: 1, Workers: 1, PodCIDR: creation.DefaultPodCIDR, ServiceCIDR: creation.DefaultServiceCIDR,
+		Namespace: "default", Name: "demo", Version: "v1.37.1", ControlPlanes: 1, Workers: 1,
+		PodCIDR: creation.DefaultPodCIDR, ServiceCIDR: creation.DefaultServiceCIDR,
 	}))
 	templates := slices.DeleteFunc(running.objects(), func(object *unstructured.Unstructured) bool { return !strings.HasSuffix(object.GetKind(), "Template") })
 	if len(templates) != 3 {
@@ -171,7 +172,8 @@ func TestLostTemplateWithoutClassIsNamed(t *testing.T) {
 		p := newProcess(t, running)
 		p.delete(template)
 		p.runFor(time.Minute, nil)
-		if found := p.findings(); len(found) != 1 || !found[0].NeedsAction || !strings.HasPrefix(found[0].Condition.Message, subjectOf(template).String()+" has been") {
+		found := p.findings()
+		if len(found) != 1 || !found[0].NeedsAction || !strings.HasPrefix(found[0].Condition.Message, subjectOf(template).String()+" has been") {
 			t.Errorf("without %s, the findings are %v", subjectOf(template), found)
 		}
 		again := template.DeepCopy()

@@ -369,7 +369,8 @@ func startInfrastructureWatch(ctx context.Context, reader engine.Reader, s Snaps
 func observeTemplate(ctx context.Context, reader engine.Reader, ref clusterv1.ContractVersionedObjectReference, namespace string,
 ) (_ plan.Known[*contract.Object], missing bool) {
 	object, err := reader.Contract(ctx, "InfraMachineTemplate", contract.RefFrom(ref), namespace)
-	if missing = apierrors.IsNotFound(err); missing {
+	missing = apierrors.IsNotFound(err)
+	if missing {
 		err = fmt.Errorf("%s %s/%s does not exist", ref.Kind, namespace, ref.Name)
 	}
 	return plan.Observed(object, err, reader.Now()), missing

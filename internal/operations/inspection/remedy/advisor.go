@@ -195,7 +195,8 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 		return steps
 	}
 	missing, awaited := a.missingReference(cause.Object), cause.Outcome.Awaited.Name
-	if missing != nil && cause.Condition.Type != clusterv1.PausedCondition && (cause.Outcome.State != outcomes.Blocked || awaited == "" || awaited == missing.Name) {
+	blockedByOther := cause.Outcome.State == outcomes.Blocked && awaited != "" && missing != nil && awaited != missing.Name
+	if missing != nil && cause.Condition.Type != clusterv1.PausedCondition && !blockedByOther {
 		return append(suggestCreation(*missing), a.edit(cause.Object))
 	}
 	if diagnosis.TopologyFailed(cause.Condition) {
