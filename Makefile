@@ -210,7 +210,7 @@ test-vm: checks $(if $(filter TestWireGuard,$(RUN)),,build $(if $(filter TestHos
 
 # The page's build is committed, so that the program compiles without Node.js.
 WEB := web/node_modules/.package-lock.json
-IN_BROWSER = hack/prerequisites browser; $(WITH_PROGRAMS); cd web; node --import tsx
+IN_BROWSER = hack/prerequisites browser; $(WITH_PROGRAMS); cd web; node
 $(WEB): web/package-lock.json
 	@hack/prerequisites node && cd web && npm ci
 page: $(WEB) ## build the page of slipway ui from web/ into internal/webui/assets
@@ -223,11 +223,11 @@ screenshots: build $(WEB) ## take the pictures of the page in docs/images
 	@$(IN_BROWSER) test/screenshots.ts
 
 site: $(WEB) ## build the manual as a site in bin/site; fails for a dead link
-	@cd web && node --import tsx site/build.ts
+	@cd web && node site/build.ts
 serve-site: site ## serve it on this machine, which its search needs
 	@cd web && npx vite preview --host 127.0.0.1 --outDir ../bin/site
 test-site: site ## test its search, diagrams and menu in Chromium
-	@hack/prerequisites browser; cd web; node --import tsx --test --test-reporter=spec test/site.test.ts
+	@hack/prerequisites browser; cd web; node --test --test-reporter=spec test/site.test.ts
 
 # docs/development/benchmarks.md describes these. N is the number of clusters in memory, and RUNS that of the runs.
 BENCH = @test/bench/run $(@:bench-%=%) '$(if $(filter command line,$(origin BASE)),$(BASE))' -from-version $(FROM) -kubernetes-version $(VERSION)

@@ -6,9 +6,9 @@ import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import Eleventy, { type Config } from "@11ty/eleventy";
-import { layout } from "./layout";
-import { Markdown } from "./markdown";
-import { downloadPath, pagePath, readSources } from "./sources";
+import { layout } from "./layout.ts";
+import { Markdown } from "./markdown.ts";
+import { downloadPath, pagePath, readSources } from "./sources.ts";
 
 const output = "../bin/site";
 const assets = ["site/style.css", "site/browser.js", "public/icon.svg", "node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js"];

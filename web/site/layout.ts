@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { dirname } from "node:path";
-import type { Outline } from "./markdown";
-import { hrefFrom, index, pagePath } from "./sources";
+import type { Outline } from "./markdown.ts";
+import { hrefFrom, index, pagePath } from "./sources.ts";
 
 const escaped = (text: string) => text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
 const item = (href: string, text: string, current = false) => `<li><a href="${href}"${current ? ' aria-current="page"' : ""}>${escaped(text)}</a></li>`;

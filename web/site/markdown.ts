@@ -3,9 +3,8 @@
 import { dirname, join } from "node:path";
 import Slugger from "github-slugger";
 import highlighter from "highlight.js/lib/common";
-import MarkdownIt from "markdown-it";
-import type Token from "markdown-it/lib/token.mjs";
-import { downloadPath, hrefFrom, pagePath, repository, type Sources } from "./sources";
+import MarkdownIt, { type Token } from "markdown-it";
+import { downloadPath, hrefFrom, pagePath, repository, type Sources } from "./sources.ts";
 
 /** Outline has the headings of a page, and its links to other pages with the heading above each. */
 export interface Outline {
@@ -23,9 +22,11 @@ export class Markdown {
     highlight: (code, language) => (highlighter.getLanguage(language) ? highlighter.highlight(code, { language }).value : ""),
   });
   private readonly missing = new Set<string>();
+  private readonly sources: Sources;
 
-  constructor(private readonly sources: Sources) {
-    this.library.core.ruler.push("outline", (state) => this.visit(state.env.source, state.tokens));
+  constructor(sources: Sources) {
+    this.sources = sources;
+    this.library.core.ruler.push("outline", (state) => this.visit(String(state.env.source), state.tokens));
     // Wide tables scroll, also by keyboard.
     this.library.renderer.rules.table_open = () => '<table tabindex="0">';
     for (const [source, text] of sources.pages) this.library.parse(text, { source });
@@ -53,7 +54,7 @@ export class Markdown {
       if (token.type === "fence") token.attrSet("tabindex", "0");
       for (const child of token.children ?? []) {
         const attribute = child.type === "image" ? "src" : "href";
-        const link = child.attrGet(attribute);
+        const link = child.attrGet(attribute)?.toString();
         if (link && !/^[a-z]+:/.test(link)) child.attrSet(attribute, this.resolve(source, link, textOf(token), outline));
       }
     }

@@ -6,8 +6,8 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
-import { card, desktop, launch, plan, visit } from "./browser";
-import { Management, root } from "./management";
+import { card, desktop, launch, plan, visit } from "./browser.ts";
+import { Management, root } from "./management.ts";
 
 const clusters = Number(process.argv[2]);
 const runs = 3;

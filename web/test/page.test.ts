@@ -10,8 +10,8 @@ import { after, afterEach, before, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import axe from "axe-core";
 import type { Browser, Page } from "playwright-core";
-import { card, desktop, launch, line, phone, plan, press, visit } from "./browser";
-import { Management, root } from "./management";
+import { card, desktop, launch, line, phone, plan, press, visit } from "./browser.ts";
+import { Management, root } from "./management.ts";
 
 const [from, to] = ["v1.36.1", "v1.37.1"];
 const html = "<img src=x onerror=alert(1)><i>text</i>";

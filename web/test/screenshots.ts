@@ -2,8 +2,8 @@
 
 // Takes the pictures for the manual. With a folder as its argument, it writes every view there, at both widths.
 import { join } from "node:path";
-import { card, desktop, launch, line, phone, plan, visit } from "./browser";
-import { Management, root } from "./management";
+import { card, desktop, launch, line, phone, plan, visit } from "./browser.ts";
+import { Management, root } from "./management.ts";
 
 const folder = process.argv[2];
 const inManual = ["fleet", "fleet-phone", "cluster", "why", "plan"];

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { preview } from "vite";
-import { Markdown } from "../site/markdown";
-import { pagePath, readSources, repository } from "../site/sources";
-import { desktop, launch, phone, press } from "./browser";
+import { Markdown } from "../site/markdown.ts";
+import { pagePath, readSources, repository } from "../site/sources.ts";
+import { desktop, launch, phone, press } from "./browser.ts";
 
 // The site is below a path, as on GitHub Pages. The browser reaches no other host.
 const server = await preview({
