@@ -9,12 +9,12 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26" # as in go.mod: TestGuard counts allocations for that one
+        go-version: "1.27" # as in go.mod: TestGuard counts allocations for that one
         check-latest: true
         cache-dependency-path: "**/go.sum"
     - uses: actions/setup-node@v5
       with:
-        node-version: 22
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v2
     - uses: actions/cache@v4
       with:

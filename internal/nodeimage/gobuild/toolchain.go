@@ -53,7 +53,7 @@ var buildSettings = []string{
 var collectorSettings = []string{"GOGC=400", "GOMEMLIMIT=2GiB"}
 
 // RequiredGo is the toolchain to install on machines without Go.
-const RequiredGo = "Go 1.26.6 or newer (https://go.dev/dl)"
+const RequiredGo = "Go 1.27 or newer (https://go.dev/dl)"
 
 func FindGo() (string, error) {
 	return findProgram("go", "compiling", "install "+RequiredGo)
