@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/system/foreign"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -66,8 +65,9 @@ func flagError(command *cobra.Command, err error) error {
 	if word, _ := placeholder(command); word == "" && command.HasSubCommands() && command.Flags().NArg() > 0 {
 		return unknownCommandError(command, command.Flags().Args()...) // the flag is only a consequence
 	}
-	if start, found := foreign.BeforeUnknownUnit(err); found {
-		return operations.UsageErrorf("%suse the units s, m and h, such as 48h for two days", start)
+	if invalid, found := errors.AsType[*pflag.InvalidValueError](err); found && invalid.GetFlag().Value.Type() == "duration" {
+		return operations.UsageErrorf("invalid argument %q for %q flag: use a number with the unit s, m or h, such as 48h for two days",
+			invalid.GetValue(), "--"+invalid.GetFlag().Name)
 	}
 	if unknown == nil {
 		return operations.UsageErrorf("%s", err)

@@ -96,7 +96,7 @@ func TestLinksAndBombs(t *testing.T) {
 	}
 	for want, header := range map[string]*tar.Header{
 		"<nil>":            {Name: "a/values.yaml", Typeflag: tar.TypeSymlink, Linkname: file},
-		"larger than":      {Name: "a/values.yaml", Size: 1 << 30},
+		"exceeds maximum":  {Name: "a/values.yaml", Size: 1 << 30},
 		"parent directory": {Name: "a/../../values.yaml"},
 	} {
 		const description = "{name: a, version: 1.0.0}"

@@ -30,12 +30,6 @@ func DividedByZero(err error) bool { return errorHas(err, "divide by zero") }
 // OutOfRange classifies a runtime.Error.
 func OutOfRange(err error) bool { return errorHas(err, "out of range") }
 
-// BeforeUnknownUnit returns the text before the complaint of time.ParseDuration about a unit.
-func BeforeUnknownUnit(err error) (before string, found bool) {
-	before, _, found = strings.Cut(err.Error(), "time: unknown unit")
-	return before, found
-}
-
 // variableParts are the parts of error texts that differ between attempts.
 var variableParts = []struct {
 	pattern *regexp.Regexp
