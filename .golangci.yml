@@ -49,6 +49,9 @@ linters:
       - linters: [staticcheck]
         path: test/upstream/v1beta1/
         text: SA1019
+      # Users have X25519 keys, and age cannot encrypt a file to both those and post-quantum ones, so new keys are X25519 too.
+      - linters: [staticcheck]
+        text: 'SA1019: filippo.io/age\.(GenerateX25519Identity|ParseRecipients) '
       # The type of a device number is not the same on every architecture.
       - linters: [unconvert]
         source: 'uint64\(\w+\.Dev\)'
