@@ -38,6 +38,8 @@ func (r *reconciler) outcomeOf(state *objectState, decided *decision) *outcomes.
 		return new(outcomes.New(r.name, outcomes.Blocked, o.Awaited, o.Reason, o.Message))
 	case failing && state.refused:
 		return new(outcomes.New(r.name, outcomes.Blocked, facts.Subject{}, failure.Reason, failure.Message))
+	case o.Failed != plan.Cause{}:
+		return new(outcomes.New(r.name, outcomes.Failing, facts.Subject{}, o.Failed.Reason, o.Failed.Message))
 	case failing:
 		return new(outcomes.New(r.name, outcomes.Failing, facts.Subject{}, failure.Reason, failure.Action+": "+failure.Message))
 	case o.Kind != plan.Waiting, o.Reason == clusterv1.PausedReason:
@@ -82,9 +84,11 @@ func (h *heldUp) follow(next *outcomes.Outcome, now time.Time) {
 	if next != nil {
 		conditionType, reason = next.Type, next.Reason
 	}
-	if h.since.IsZero() || h.since.After(now) || h.conditionType != conditionType || h.reason != reason {
-		*h = heldUp{conditionType, reason, now}
+	otherError := next != nil && next.State == outcomes.Failing // it is no progress
+	if h.since.IsZero() || h.since.After(now) || h.conditionType != conditionType || h.reason != reason && !otherError {
+		h.since = now
 	}
+	h.conditionType, h.reason = conditionType, reason
 }
 
 // deferUntil reports whether an object may go on showing its outcome in place of the next one, and until when. The zero time means until another write.

@@ -142,3 +142,26 @@ func TestOutcomeEndsWithTheWork(t *testing.T) {
 		t.Errorf("the outcome is %q after %d writes", env.shownOutcome(), written)
 	}
 }
+
+func TestFailureOutlastsPausesAndOtherErrors(t *testing.T) {
+	var decided plan.Decision
+	options := Options{Operators: map[string]Operator{"docker": fakeOperator(func() error { return errors.New("refused") })}}
+	env := newTestEnv(t, options, []Output{Operates("docker")}, func(snapshot) plan.Plan[clusterv1.MachineStatus] {
+		return plan.New(decided, clusterv1.MachineStatus{})
+	}).withSchemas()
+	began, attempt := env.now, plan.Act("Operating", "", plan.Operate{System: "docker", Operation: operation{}, Reason: "r"})
+	for _, reason := range []string{"NotReached", "NotReached", "DiskFull"} {
+		for _, step := range []plan.Decision{attempt, plan.Wait("Pausing", "it pauses")} {
+			decided = step.AfterFailure(reason, "it has failed")
+			env.runFor(time.Minute)
+			shown := outcomes.Of(env.shownMachine().Status.Conditions, env.reconciler.name)
+			if env.shownOutcome() != "Failing "+reason || shown.LastTransitionTime.Sub(began).Abs() > time.Second {
+				t.Fatalf("after %s the outcome is %+v", env.now.Sub(began), shown)
+			}
+		}
+	}
+	decided = plan.Converge("Done")
+	if env.runFor(time.Second); env.shownOutcome() != "" {
+		t.Errorf("after a success the outcome is %q", env.shownOutcome())
+	}
+}

@@ -34,11 +34,21 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	if len(decided.Actions) == 0 && s.Unsupported == "" && !record.Failed.Unsupported {
 		decided.Recheck = plan.Earliest(decided.Recheck, s.Now.Add(keysRecheck))
 	}
+	fails := record.Failures > 0 && !record.Failed.Unsupported
+	if fails && isRepeated(s) {
+		decided = decided.AfterFailure(etcdv1.SnapshotFailedReason, "etcd snapshots fail: "+record.Failed.Problem)
+	}
 	planned := plan.New(decided, status(s, record))
-	if record.Failures > 0 && !record.Failed.Unsupported {
+	if fails {
 		planned.Warning = plan.Warning{Reason: etcdv1.SnapshotFailedReason, Message: record.Failed.Problem, Key: "failed"}
 	}
 	return planned
+}
+
+// isRepeated reports whether further attempts follow, and could succeed. Without a healthy member, the control plane reports the cause.
+func isRepeated(s Snapshot) bool {
+	paused, _ := lifecycle.Paused(s.Cluster, s.Cluster)
+	return !paused && s.Unsupported == "" && snapshots.Suspended(s.Cluster) == "" && s.MemberHealthy
 }
 
 func decide(s Snapshot, record snapshots.Record, recorded bool) plan.Decision {

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
@@ -57,6 +60,16 @@ func decide(s Snapshot) plan.Decision {
 	} else if present == wanted {
 		return plan.Converge("Delivered").RecheckAt(s.Now.Add(recheckInterval))
 	}
+	decided := planDelivery(s, present, wanted)
+	// The Machine reports a node that is off, and knows whether that is planned.
+	reports := conditions.HasStatus(s.Machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue)
+	if present.Request == wanted.Request && present.Reason != "" && reports {
+		return decided.AfterFailure(present.Reason, "images or registry settings do not reach its node: "+present.Message)
+	}
+	return decided
+}
+
+func planDelivery(s Snapshot, present, wanted delivery.Receipt) plan.Decision {
 	deliver := plan.Operate{
 		System: delivery.System, Operation: delivery.Deliver{Machine: plan.RefTo(kind, s.Machine), Request: wanted.Request},
 		Reason: "the Cluster lists them",

@@ -6,10 +6,13 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/addons/registries"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -34,8 +37,19 @@ func TestPlan(t *testing.T) {
 	expect("after one failure", "Delivering", 2)
 	expect("after two", "Marking", 0)
 	expect("while the machine is off", delivery.NodeNotReachedReason, 0)
+	expectFailure := func(when, reason string) {
+		t.Helper()
+		if failed := decide(s).Outcome.Failed; failed.Reason != reason {
+			t.Errorf("%s: the failure is %v; want %q", when, failed, reason)
+		}
+	}
+	expectFailure("while the machine is off", "")
+	s.Machine.Status.Conditions = []metav1.Condition{conditions.True(clusterv1.NodeReadyCondition, clusterv1.NodeReadyReason, "")}
+	expectFailure("in the pause, with a Ready Node", delivery.NodeNotReachedReason)
 	s.Now = decide(s).Recheck
+	expectFailure("in the next attempt", delivery.NodeNotReachedReason)
 	expect("when it is back", "Delivering", 0)
+	expectFailure("after a success", "")
 	expect("while its bootstrap runs", "Delivered", 0)
 	s.Machine.Status.NodeRef.Name = "a"
 	expect("when it has joined", "Delivering", 0)

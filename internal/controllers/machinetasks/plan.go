@@ -3,7 +3,9 @@
 package machinetasks
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,8 +25,10 @@ import (
 const (
 	// retryInterval follows maxAttempts failures: servers ban clients whose logins fail more often.
 	retryInterval, maxAttempts = time.Minute, 3
-	// failedFormat replaces the agent's version, because the engine forgets a failure when a plan waits.
+	// failedFormat replaces the agent's version, because the engine forgets a failure when a plan waits. The error follows on the next line.
 	failedFormat = "failed at " + time.RFC3339
+
+	notInstalledReason = "FailoverNotInstalled"
 )
 
 // Status is empty: the result is in an annotation, which a move keeps.
@@ -87,14 +91,23 @@ func installFailover(s Snapshot, installed string) plan.Decision {
 		intent.SetAnnotations(map[string]string{nodetasks.FailoverAnnotation: value})
 		return plan.Apply{Object: intent, Reason: reason}
 	}
-	switch failed, err := time.Parse(failedFormat, installed); {
-	case err == nil && s.Now.Sub(failed).Abs() < retryInterval:
-		return plan.Wait("FailoverNotInstalled", "the events of the Machine have the cause").RecheckAt(failed.Add(retryInterval))
-	case s.LastFailure.OfOperation(task) && (err == nil || s.LastFailure.Count >= maxAttempts):
-		return plan.Act("Marking", "", record(s.Now.UTC().Format(failedFormat), "to delay the next attempt"))
-	}
+	stamp, detail, _ := strings.Cut(installed, "\n")
+	failed, err := time.Parse(failedFormat, stamp)
+	failedBefore := err == nil
+	message := "the failover service cannot be installed, so Services recover later from the loss of a server: " +
+		cmp.Or(detail, "the events of the Machine have the cause")
 	install := plan.Operate{System: nodetasks.System, Operation: task, Reason: "Services have to survive the loss of one server"}
-	return plan.Act("RunningTasks", "", install, record(s.Agent, "the failover service is installed"))
+	decided := plan.Act("RunningTasks", "", install, record(s.Agent, "the failover service is installed"))
+	switch {
+	case failedBefore && s.Now.Sub(failed).Abs() < retryInterval:
+		decided = plan.Wait(notInstalledReason, message).RecheckAt(failed.Add(retryInterval))
+	case s.LastFailure.OfOperation(task) && (failedBefore || s.LastFailure.Count >= maxAttempts):
+		decided = plan.Act("Marking", "", record(s.Now.UTC().Format(failedFormat)+"\n"+addons.Excerpt(s.LastFailure.Message), "to delay the next attempt"))
+	}
+	if failedBefore {
+		return decided.AfterFailure(notInstalledReason, message)
+	}
+	return decided
 }
 
 func hasPeers(cluster *clusterv1.Cluster) bool {

@@ -49,3 +49,32 @@ func TestTasks(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedInstallationStaysFailing(t *testing.T) {
+	s := Snapshot{Now: time.Unix(1e9, 0), Machine: &clusterv1.Machine{}, Cluster: &clusterv1.Cluster{}, Agent: "new"}
+	s.Machine.Status.NodeRef.Name, s.Machine.Status.Initialization.InfrastructureProvisioned = "a", new(true)
+	s.Machine.Annotations = map[string]string{nodetasks.FailoverAnnotation: "old"}
+	failure := &plan.Failure{Key: plan.KeyOf(decide(s).Actions[0]), Message: "no space left", Count: maxAttempts}
+	record := func(decided plan.Decision) {
+		s.Machine.Annotations, s.LastFailure = decided.Actions[len(decided.Actions)-1].(plan.Apply).Object.GetAnnotations(), nil
+	}
+	expect := func(reason string) plan.Decision {
+		t.Helper()
+		decided := decide(s)
+		if failed := decided.Outcome.Failed; decided.Outcome.Reason != reason || !strings.HasSuffix(failed.Message, failure.Message) {
+			t.Fatalf("the outcome is %s after the failure %v; want %s", decided.Outcome, failed, reason)
+		}
+		return decided
+	}
+	s.LastFailure = failure
+	record(decide(s))
+	s.Now = expect(notInstalledReason).Recheck
+	expect("RunningTasks")
+	s.LastFailure = failure
+	record(expect("Marking"))
+	s.Now = expect(notInstalledReason).Recheck
+	record(expect("RunningTasks"))
+	if outcome := decide(s).Outcome; outcome != plan.Converge("TasksDone").Outcome {
+		t.Errorf("after a success the outcome is %+v", outcome)
+	}
+}

@@ -59,6 +59,13 @@ func (d Decision) AsPlanned() Decision {
 	return d
 }
 
+// AfterFailure marks each step and pause of work whose last attempt has failed. The engine forgets a failure as soon as a plan waits or
+// succeeds with other actions, so without the mark, work with pauses between its attempts would never need action.
+func (d Decision) AfterFailure(reason, message string) Decision {
+	d.Outcome.Failed = Cause{reason, message}
+	return d
+}
+
 // RecheckAt adds a time at which to reconcile without an event.
 func (d Decision) RecheckAt(recheck time.Time) Decision {
 	d.Recheck = recheck

@@ -62,6 +62,14 @@ type Outcome struct {
 	Planned bool `json:",omitempty"`
 	// Fact distinguishes the cases of one Reason. The engine publishes it with Awaited as its subject.
 	Fact facts.Name `json:",omitempty"`
+	// Failed is the failure that this plan repeats or pauses after; the zero value for none.
+	Failed Cause `json:",omitzero"`
+}
+
+// Cause is a failure that a controller has recorded.
+type Cause struct {
+	// Reason is a stable CamelCase word, and Message one sentence for people without secrets.
+	Reason, Message string
 }
 
 func (o Outcome) String() string {

@@ -29,6 +29,9 @@ func format[Status any](p Plan[Status], now time.Time, withVariables bool) strin
 	if p.Outcome.Planned {
 		out.WriteString("planned: true\n")
 	}
+	if failed := p.Outcome.Failed; failed != (Cause{}) {
+		fmt.Fprintf(&out, "failed: %s: %s\n", failed.Reason, failed.Message)
+	}
 	if p.Warning != (Warning{}) {
 		fmt.Fprintf(&out, "warning: %s: %s\n", p.Warning.Reason, p.Warning.Message)
 	}

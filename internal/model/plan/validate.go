@@ -33,6 +33,9 @@ func Validate[Status any](p Plan[Status]) []string {
 	if p.Warning != (Warning{}) && (p.Warning.Message == "" || !camelCase.MatchString(p.Warning.Reason)) {
 		violations = append(violations, fmt.Sprintf("the warning %q must have a CamelCase reason and a message", p.Warning))
 	}
+	if failed := p.Outcome.Failed; failed != (Cause{}) && !camelCase.MatchString(failed.Reason) {
+		violations = append(violations, fmt.Sprintf("the reason %q of the failure is not a CamelCase word", failed.Reason))
+	}
 	type write struct {
 		ref  Ref
 		verb string

@@ -8,7 +8,7 @@ import "github.com/slipway-project/slipway/internal/model/plan"
 const (
 	// System is the name of the operator.
 	System = "node-tasks"
-	// FailoverAnnotation on a control-plane Machine has the version of the agent that runs slipway-failover.service there, or the time of a failure.
+	// FailoverAnnotation on a control-plane Machine has the version of the agent that runs slipway-failover.service there, or the time and the cause of a failure.
 	FailoverAnnotation = "slipway.dev/failover-agent"
 )
 

@@ -100,7 +100,13 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 		add(Blocked, a.blockedParts(start)...)
 		add(Warning, a.risks()...)
 	}
-	add(Warning, Warnings(tree, start)...)
+	for _, p := range Warnings(tree, start) {
+		if !slices.ContainsFunc(list, func(f Finding) bool {
+			return f.String() == p.String() && f.NeedsAction && f.Outcome.Reason == p.Condition.Reason
+		}) {
+			add(Warning, p)
+		}
+	}
 	return list
 }
 

@@ -71,9 +71,10 @@ func Problems(tree clustertree.Tree) []Problem {
 	return ActionFirst(list)
 }
 
-// besideRollouts are the controllers of a Cluster without which its machines still change, so that they end no wait for those.
+// besideRollouts are the controllers without which the machines of a Cluster still change, so that they end no wait for those.
 var besideRollouts = []string{
 	addons.Installer, "dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates", "machineheal",
+	"machinetasks", "machinedelivery",
 }
 
 // ClusterProblems returns the problems of the Cluster itself: a pause, a hook, or a missing object. Its other conditions
@@ -157,7 +158,9 @@ func machineProblems(tree clustertree.Tree, machines []clusterv1.Machine) []Prob
 		}
 		list = append(list, problemsOf(tree, clustertree.OfMachine(machine))...)
 	}
-	return list
+	return slices.DeleteFunc(list, func(p Problem) bool {
+		return outcomes.Is(p.Condition) && slices.Contains(besideRollouts, p.Outcome.Controller)
+	})
 }
 
 // problemsOf returns the problems of one object: first the ones with a message, and summaries last.
