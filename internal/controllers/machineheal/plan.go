@@ -72,14 +72,19 @@ func Plan(snapshot Snapshot) plan.Plan[Status] {
 
 // withoutStep is Blocked for a repair that is held, unless a user has asked for another way.
 func (s state) withoutStep() plan.Decision {
+	decided := plan.Converge("NoStepDue")
 	for _, m := range s.Machines {
 		inOtherHands := metav1.HasAnnotation(m.ObjectMeta, clusterv1.RemediateMachineAnnotation) || hostcare.RecordOf(m).Step != "" ||
 			m.Host != nil && metav1.HasAnnotation(m.Host.ObjectMeta, hostsv1.MaintenanceAnnotation)
-		if list := s.conditionsOf(m); healing.Held.Holds(list) && !inOtherHands {
+		switch list := s.conditionsOf(m); {
+		case inOtherHands:
+		case healing.NeedsUser(list):
 			return plan.Block(list[0].Reason, "Machine "+m.Name+": "+list[0].Message).For(machineKind.Kind, m.Name)
+		case healing.Held.Holds(list):
+			decided = plan.Wait(list[0].Reason, "Machine "+m.Name+": "+list[0].Message).For(machineKind.Kind, m.Name)
 		}
 	}
-	return plan.Converge("NoStepDue")
+	return decided
 }
 
 func (s state) nextPoll(m Machine) time.Time {

@@ -95,6 +95,17 @@ func TestFirstAction(t *testing.T) {
 	}
 }
 
+func TestRebuildWaitsForOtherOperation(t *testing.T) {
+	for checked, want := range map[bool]plan.OutcomeKind{true: plan.Waiting, false: plan.Blocked} {
+		s := damaged(5)
+		s.Machines[0].Checked = checked // without a health check, the repair needs a request afterwards
+		s.Machines[1].Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"1","change":"1","step":"Updating"}`}
+		if got := newState(s).withoutStep().Outcome; got.Kind != want || got.Awaited.Name != s.Machines[0].Name {
+			t.Errorf("the outcome is %s, want %s", got, want)
+		}
+	}
+}
+
 func TestRebuildContinuesAfterItsOwnRemoval(t *testing.T) {
 	const begins, asks = "removing its etcd member", "a user may have removed it on purpose"
 	for _, c := range []struct {

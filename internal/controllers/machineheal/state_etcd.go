@@ -121,13 +121,18 @@ func (s state) majorityRefusal(m Machine) string {
 	return evidence.StopRefusal(m.Name)
 }
 
-// rebuildRefusal explains why the member of a Machine that has answered must keep its data and its place; empty if it need not.
-func (s state) rebuildRefusal(m Machine) string {
+// otherOperations decides whether a rebuild may run beside the present operations of the cluster.
+func (s state) otherOperations() (precedence.Answer, precedence.Operation) {
 	var running precedence.Set
 	for _, other := range s.Machines {
 		running |= precedence.Running(s.Cluster, other.Machine)
 	}
-	answer, cause := running.Decide(precedence.Rebuild)
+	return running.Decide(precedence.Rebuild)
+}
+
+// rebuildRefusal explains why the member of a Machine that has answered must keep its data and its place; empty if it need not.
+func (s state) rebuildRefusal(m Machine) string {
+	answer, cause := s.otherOperations()
 	switch own, needed := m.Report.Etcd, s.agreed.Size*2+logRoom; {
 	case !m.hasEtcd() || own.PeerURL == "":
 		return "it runs no etcd member"

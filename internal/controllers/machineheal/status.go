@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 )
 
 // conditionsOf returns the condition and its fact; none without a finding. A machine that does not answer has none, because the last one
@@ -24,10 +25,7 @@ func (s state) conditionsOf(m Machine) []metav1.Condition {
 	case found.reason == "":
 		return nil
 	case found.refusal != "":
-		found.message, held = found.message+"; it cannot be repaired now: "+found.refusal, healing.Refused
-		if found.reason == healing.EtcdDamagedReason && !s.votes(m).Without(m.Name).HasQuorum() {
-			held = healing.NoMajority
-		}
+		found.message, held = found.message+"; it cannot be repaired now: "+found.refusal, s.kindOfRefusal(m, found)
 	default:
 		if cause := s.needsUser(m, found); cause != "" {
 			found.message, held = found.message+"; the repair needs a request: "+cause, healing.OnRequest
@@ -41,4 +39,16 @@ func (s state) conditionsOf(m Machine) []metav1.Condition {
 		list = append(list, healing.Held.Condition(facts.Subject{}, held))
 	}
 	return list
+}
+
+// kindOfRefusal returns the reason of the fact healing.Held.
+func (s state) kindOfRefusal(m Machine, found finding) string {
+	switch answer, _ := s.otherOperations(); {
+	case found.reason != healing.EtcdDamagedReason:
+	case !s.votes(m).Without(m.Name).HasQuorum():
+		return healing.NoMajority
+	case answer == precedence.Waits && s.needsUser(m, found) == "":
+		return healing.Later
+	}
+	return healing.Refused
 }

@@ -41,9 +41,17 @@ const Held facts.Name = "PartRepairHeld"
 const (
 	// OnRequest waits for the command.
 	OnRequest = "NeedsRequest"
+	// Later needs no user: the repair begins when another operation has ended.
+	Later = "AfterOtherOperation"
 	// Refused means that the command would be refused too, and NoMajority that the other members of etcd are the cause of that.
 	Refused, NoMajority = "Refused", "NoMajority"
 )
+
+// NeedsUser reports whether the facts of a Machine show a repair that does not begin by itself.
+func NeedsUser(conditions []metav1.Condition) bool {
+	held, found := Held.First(conditions)
+	return found && held.Reason != Later
+}
 
 // Step is the state of a Record.
 type Step string

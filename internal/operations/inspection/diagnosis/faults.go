@@ -74,7 +74,7 @@ func silence(machine *clusterv1.Machine) *metav1.Condition {
 func (a analysis) brokenPart(machine *clusterv1.Machine) *Problem {
 	object := clustertree.OfMachine(*machine)
 	if broken := withStatus(object, healing.Condition, metav1.ConditionFalse); broken != nil {
-		return &Problem{Object: object, Condition: *broken, NeedsAction: healing.Held.Holds(object.Facts)}
+		return &Problem{Object: object, Condition: *broken, NeedsAction: healing.NeedsUser(object.Facts)}
 	}
 	return nil
 }

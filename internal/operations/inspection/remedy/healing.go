@@ -25,6 +25,8 @@ func (a Advisor) forParts(cause diagnosis.Problem) []Suggestion {
 	switch held, _ := healing.Held.First(cause.Facts); {
 	case cause.Condition.Reason == healing.RepairingReason:
 		return []Suggestion{advice("follow its repair:"), command}
+	case held.Reason == healing.Later:
+		return []Suggestion{advice("its repair begins when the other operation has ended"), describe(cause)}
 	case held.Reason == "" || held.Reason == healing.OnRequest:
 		return []Suggestion{advice("repair it; the machine and its volumes stay:"), command}
 	case held.Reason == healing.NoMajority && a.Tree.Cluster != nil:
