@@ -24,7 +24,7 @@ func hostNeedsAction(object clustertree.Object, condition metav1.Condition) bool
 	return strings.HasPrefix(object.Kind, hostsv1.HostKind) && slices.Contains(hostRootReasons, condition.Reason) && !passes
 }
 
-// unhealthyHosts returns the problems of Hosts whose Machines are ready, which nothing else in a Cluster reports.
+// unhealthyHosts returns the problems of Hosts whose Machines are ready, except the one on which the HostCluster is blocked.
 func unhealthyHosts(tree clustertree.Tree, object clustertree.Object) []Problem {
 	var list []Problem
 	for _, machine := range tree.Machines {
@@ -33,7 +33,9 @@ func unhealthyHosts(tree clustertree.Tree, object clustertree.Object) []Problem 
 		if object.Kind != clustertree.ClusterKind.Kind || !onHost || !isReady(clustertree.OfMachine(machine)) {
 			continue
 		}
-		list = append(list, having(clustertree.Of(infra), metav1.ConditionFalse, hostsv1.HostHealthyCondition)...)
+		if tree.Infrastructure == nil || HeldBy(tree, clustertree.Of(tree.Infrastructure), outcomes.Blocked).Awaited.Name != tree.HostOf(machine.Name) {
+			list = append(list, having(clustertree.Of(infra), metav1.ConditionFalse, hostsv1.HostHealthyCondition)...)
+		}
 	}
 	return list
 }

@@ -13,9 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
@@ -60,6 +62,7 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"member with volume":   {with(held, member), "^the etcd member", "repair machine a cure.*discard", ""},
 		"damaged member":       {with(held, silent, lost, damaged), "^bad page", "cure", "lose-data"},
 		"rebuild refused":      {with(held, damaged, repairHeld+healing.Refused), "^bad page", "logs.*discard", "cure"},
+		"rebuild waits":        {with(held, damaged, repairHeld+healing.Later), "^bad page", "describe", "cure"},
 		"no majority":          {with(held, damaged, repairHeld+healing.NoMajority), "^bad page", "recover", "lose-data"},
 		"rebuild failed":       {with(held, damaged, gaveUp), "^bad page", "repair machine a cure.*discard", ""},
 		"restart failed":       {[]string{member, gaveUp}, "^the etcd member", "repair machine a --rebuild-etcd cure", "lose-data"},
@@ -103,6 +106,30 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 				t.Errorf("got %s\n%s", messages, commands)
 			}
 		})
+	}
+}
+
+// The machines still change, so the failure ends no wait for them.
+func TestLastingFailureBesideRollouts(t *testing.T) {
+	for advice, changes := range map[string][]string{
+		"slipway snapshot create demo": {
+			"Cluster/demo EtcdSnapshotCurrent False SnapshotFailed full", "Cluster/demo etcdsnapshot.slipway.dev/Failing True SnapshotFailed full",
+		},
+		"describe node node-a": {"Machine/a machinetasks.slipway.dev/Failing True FailoverNotInstalled full"},
+		"describe node node-b": {
+			"Machine/b machinedelivery.slipway.dev/Failing True NodeNotReached full",
+			"Machine/b @" + delivery.ReceiptAnnotation + " " + records.Encode(delivery.Receipt{Request: "1", Reason: "NodeNotReached", Message: "full"}),
+		},
+	} {
+		v := threeHosts(t, changes...)
+		v.expectTrouble(diagnosis.Blocked)
+		if why := v.why(); !why.NeedsAction || len(why.Findings) != 1 || !strings.Contains(fmt.Sprint(why.Commands), advice) {
+			t.Errorf("with %s, the findings are %+v, and the commands %v", changes[0], why.Findings, why.Commands)
+		}
+		tree, _ := v.fleet.Tree(v.key)
+		if problems := diagnosis.Problems(tree); slices.ContainsFunc(problems, func(p diagnosis.Problem) bool { return p.NeedsAction }) {
+			t.Errorf("with %s, a wait ends for %v", changes[0], problems)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons/podadmission"
@@ -93,13 +94,14 @@ var advisersByKind = map[string]adviser{
 	clustertree.ClusterResourceSetKind.Kind: Advisor.forResourceSet,
 	hostsv1.HostKind:                        Advisor.forHost,
 	hostsv1.HostMachineKind:                 Advisor.forHostMachine,
-	hostsv1.HostClusterKind:                 Advisor.forEndpoint,
+	hostsv1.HostClusterKind:                 Advisor.forHostCluster,
 }
 
 // advisersByOutcome handle the reasons of blocked controllers. Other reasons need action too, and have their remedy in the message.
 var advisersByOutcome = map[string]adviser{
 	"TemplateNotAvailable": Advisor.forMissingReference, "InvalidConfiguration": Advisor.forBootstrapConfig, "InvalidEndpoint": Advisor.forEndpoint,
 	"KubeadmVersionSkew": Advisor.forKubeadmSkew, "RemediationRestricted": Advisor.forHealthCheck, clusterv1.WebhookUnavailableReason: Advisor.forProvider,
+	etcdv1.SnapshotFailedReason: Advisor.forSnapshots,
 
 	"InvalidSpec": Advisor.forWrongField, "InvalidTemplate": Advisor.forWrongField, "InvalidMachineNaming": Advisor.forWrongField,
 	"InvalidStrategy": Advisor.forWrongField, "InvalidVersion": Advisor.forWrongField, "InvalidStartupJitter": Advisor.forWrongField,

@@ -36,19 +36,33 @@ func (Advisor) forNoHost(cause diagnosis.Problem) []Suggestion {
 	return append(steps, advice("or solve the findings of the others:"), run("slipway host check%s", namespace))
 }
 
-func (a Advisor) forHostMachine(cause diagnosis.Problem) []Suggestion {
-	name, _, _ := unstructured.NestedString(cause.Content(), "spec", "claim", "host")
-	if name == "" {
-		return nil
-	}
-	// Without the right to read the Host, its name must do.
-	host := &hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Namespace: cause.GetNamespace(), Name: name}}
+// host has only a name without the right to read it.
+func (a Advisor) host(namespace, name string) *hostsv1.Host {
+	host := &hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	if a.ReadTemplate != nil {
 		if object, _ := a.ReadTemplate(clustertree.HostKind.GroupKind(), name); object != nil {
 			_ = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, host)
 		}
 	}
-	owner := metav1.GetControllerOf(cause)
+	return host
+}
+
+func (a Advisor) forHostCluster(cause diagnosis.Problem) []Suggestion {
+	switch awaited := cause.Outcome.Awaited; awaited.Kind {
+	case "":
+		return a.forEndpoint(cause)
+	case hostsv1.HostKind:
+		return hostSteps(a.host(cause.GetNamespace(), awaited.Name))
+	}
+	return []Suggestion{advice("to store the key again:"), run("slipway host add USER@ADDRESS --key FILE%s", operations.NamespaceFlag(cause.GetNamespace()))}
+}
+
+func (a Advisor) forHostMachine(cause diagnosis.Problem) []Suggestion {
+	name, _, _ := unstructured.NestedString(cause.Content(), "spec", "claim", "host")
+	if name == "" {
+		return nil
+	}
+	host, owner := a.host(cause.GetNamespace(), name), metav1.GetControllerOf(cause)
 	if owner == nil {
 		return hostSteps(host)
 	}

@@ -145,6 +145,13 @@ func (a Advisor) forClusterPolicy(cause diagnosis.Problem) []Suggestion {
 	return whyAwaited(cause)
 }
 
+func (Advisor) forSnapshots(cluster diagnosis.Problem) []Suggestion {
+	return []Suggestion{
+		advice("correct the store, its Secret or the EtcdSnapshotPolicy, and try at once:"),
+		run("slipway snapshot create %s%s", cluster.GetName(), operations.NamespaceFlag(cluster.GetNamespace())),
+	}
+}
+
 func forTask(cause diagnosis.Problem) []Suggestion {
 	task := &storagev1.VolumeTask{}
 	if runtime.DefaultUnstructuredConverter.FromUnstructured(cause.Content(), task) != nil {
