@@ -215,10 +215,10 @@ func checkReference(s state, referenced ReferencedObject, field clusterv1.Contra
 	case referenced.Object == nil && wasUsed:
 		advice := fmt.Sprintf("delete Machine %s, so that its owner creates another", s.Machine.Name)
 		// The host still runs, with its data. Only slipway why knows whether etcd can lose a member.
-		if restore := "restore it from a backup of the management cluster"; field == s.Machine.Spec.Bootstrap.ConfigRef && machines.IsControlPlane(s.Machine) {
-			advice = restore
+		if field == s.Machine.Spec.Bootstrap.ConfigRef && machines.IsControlPlane(s.Machine) {
+			advice = "apply a copy of it, or " + lifecycle.RestoreAll
 		} else if field == s.Machine.Spec.Bootstrap.ConfigRef {
-			advice = restore + ", or " + advice
+			advice = "apply a copy of it, or move the local volumes to other Nodes and " + advice
 		}
 		return plan.Block(clusterv1.ObjectDeletedReason, object+" has been deleted; "+advice).For(field.Kind, field.Name), false
 	case referenced.Object == nil:

@@ -8,6 +8,7 @@ import (
 	"path"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
 // HowToRestore names the copies of a pair that a running cluster has lost. A new pair would lock out the cluster's machines and Pods.
@@ -26,5 +27,5 @@ func HowToRestore(purpose Purpose, config bootstrapv1.ClusterConfiguration) stri
 	if purpose == ServiceAccount {
 		files += fmt.Sprintf(" (and %s as encryption.yaml, if it exists)", path.Join(folder, "slipway-encryption.yaml"))
 	}
-	return "restore it from a backup of the management cluster, or create it from a control-plane machine with " + files
+	return "create it from a control-plane machine with " + files + "; if none has them, " + lifecycle.RestoreAll
 }

@@ -16,6 +16,9 @@ import (
 // SecretMissing is on a running Cluster for each of its generated Secrets that is gone. Controllers may not watch Secrets, so they watch this.
 const SecretMissing facts.Name = "SecretMissing"
 
+// RestoreAll is the last remedy for a lost object, with its cost.
+const RestoreAll = "restore a management backup, which forgets the later changes of all clusters"
+
 // Yet ends a negative sentence about an object: "yet" while it is awaited, and "any more" after it has existed.
 func Yet(existed bool) string {
 	if existed {
