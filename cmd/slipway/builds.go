@@ -43,8 +43,11 @@ func newBuilder(ctx context.Context, program string, commandFor func(nodeimages.
 }
 
 func addBuilds(ctx context.Context, e *engine.Engine, operators map[string]engine.Operator, docker *containers.Connector, options cli.ControllerOptions) error {
-	if options.BuildCommand == nil || options.Disabled.Has(cli.PartBuilds) {
+	if options.BuildCommand == nil {
 		return nil
+	}
+	if options.Disabled.Has(cli.PartBuilds) {
+		return engine.Add(e, clusterprograms.Controller(nil, false)) // a build that failed earlier would block its Cluster for ever
 	}
 	program, err := os.Executable()
 	b := newBuilder(ctx, program, options.BuildCommand)

@@ -28,7 +28,7 @@ type Builds interface {
 
 const roleTemplate, rolePool = "InfraMachineTemplate", "InfraMachinePool"
 
-// Controller returns the controller. withHosts is false in an installation without their kinds.
+// Controller returns the controller. withHosts is false in an installation without their kinds. Without builds, it only removes its earlier reports.
 func Controller(builds Builds, withHosts bool) engine.Controller[Snapshot, Status] {
 	ofGroup := func(group client.Object) string { return fmt.Sprint(groupDemands(group, nil), group.GetLabels()) }
 	inputs := []engine.Input{

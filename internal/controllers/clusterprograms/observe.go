@@ -67,11 +67,13 @@ func (d demand) image(ofTemplate string) string {
 
 func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	s, cluster := Snapshot{Now: reader.Now()}, &clusterv1.Cluster{}
-	if err := reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy); err != nil {
+	err := reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy)
+	if err != nil {
 		return s, client.IgnoreNotFound(err)
 	}
-	needs, err := o.needs(ctx, reader, cluster)
-	if cluster.DeletionTimestamp == nil {
+	if cluster.DeletionTimestamp == nil && o.builds != nil {
+		var needs []nodeimages.Need
+		needs, err = o.needs(ctx, reader, cluster)
 		s.Builds = o.builds.Missing(ctx, needs)
 	}
 	if len(s.Builds) > 0 || conditions.Find(cluster.Status.Conditions, configv1.ProgramsAvailableCondition) != nil {
