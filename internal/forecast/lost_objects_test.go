@@ -196,7 +196,8 @@ func TestLostTemplateWithoutClassIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	advisor := remedy.Advisor{Tree: tree, ReadTemplate: func(schema.GroupKind, string) (*unstructured.Unstructured, error) { return nil, nil }}
-	expectText(t, fmt.Sprint(advisor.Explain(clustertree.Of(tree.ControlPlane)).Next), "Secret", "!DockerMachineTemplate")
+	expectText(t, fmt.Sprint(advisor.Explain(clustertree.Of(tree.ControlPlane)).Next),
+		"kubectl create secret generic demo-sa", "--from-file=tls.crt=pki/sa.pub --from-file=tls.key=pki/sa.key", "!DockerMachineTemplate")
 }
 
 // Commands print the message without the guards of slipway why.

@@ -14,10 +14,12 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -201,6 +203,12 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 		return present, nil
 	case !s.Kubeconfig.Managed || !s.Cluster.Spec.ControlPlaneEndpoint.IsValid() || len(ca.Cert) == 0:
 		return present, nil
+	case isForeignAuthority(*s, parsed, ca):
+		certificate := s.Certificates[credentials.ClusterCA]
+		certificate.Problem = certificateSecretName(*s, credentials.ClusterCA) + " has another CA than the running cluster; delete it, and " +
+			credentials.HowToRestore(credentials.ClusterCA, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration)
+		s.Certificates[credentials.ClusterCA] = certificate
+		return present, nil
 	}
 	_, s.Kubeconfig.RenewalReason, err = credentials.NeedsRenewal(parsed, serverURL(*s), ca, s.Now)
 	if orphaned && s.Kubeconfig.RenewalReason == "" && ca.HasKey() {
@@ -209,4 +217,11 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 		s.Kubeconfig.RenewalReason = unownedSecret
 	}
 	return present, err
+}
+
+// isForeignAuthority finds a wrong file in the Secret of the CA. A kubeconfig from it would replace the only one that works. After a change of the
+// CA on the machines, the present kubeconfig stops working, and is renewed.
+func isForeignAuthority(s Snapshot, present credentials.Kubeconfig, ca credentials.Pair) bool {
+	works := conditions.HasStatus(s.Cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition, metav1.ConditionTrue)
+	return works && recordedInitialized(s) && credentials.AreUnrelated(present.CAData, ca.Cert)
 }

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -58,6 +60,42 @@ func TestKeysGeneratedOnlyWhenMissing(t *testing.T) {
 	cluster.Spec.ControlPlaneEndpoint.Host = "192.0.2.2"
 	if s = mustObserve(t, fakeReader{Reader: newFakeClient(t, append(there, stored)...)}); s.FreshKubeconfig == nil || s.Kubeconfig.RenewalReason == "" {
 		t.Errorf("after a change of the endpoint: generated %t, renewal %q (authority %s)", s.FreshKubeconfig != nil, s.Kubeconfig.RenewalReason, ca.GetName())
+	}
+}
+
+// A user who restores the CA from a machine finds several files with the name ca.crt.
+func TestWrongAuthorityKeepsTheKubeconfig(t *testing.T) {
+	controlPlane, cluster, template := newTestObjects()
+	cluster.Status.Initialization.InfrastructureProvisioned = new(false)
+	there := append(certificateSecrets(t, controlPlane), controlPlane, cluster, template)
+	stored := credentials.KubeconfigSecret("default", "demo", mustObserve(t, fakeReader{Reader: newFakeClient(t, there...)}).FreshKubeconfig)
+	stored.OwnerReferences = []metav1.OwnerReference{*plan.OwnerReference(kind, controlPlane, true)}
+	controlPlane.Status.Initialization.ControlPlaneInitialized = new(true)
+	for _, action := range Plan(mustObserve(t, fakeReader{Reader: newFakeClient(t, there...)})).Actions { // it notes the initialization
+		controlPlane.Annotations = action.(plan.Apply).Object.GetAnnotations()
+	}
+	right, err := credentials.PairFromSecret(there[0].(*corev1.Secret), credentials.ClusterCA, testTime)
+	other, errOther := credentials.NewPair(credentials.ClusterCA, credentials.ECDSAP256, 0, testTime, rand.Reader)
+	if err != nil || errOther != nil {
+		t.Fatal(err, errOther)
+	}
+	for name, c := range map[string]struct {
+		ca      credentials.Pair
+		probe   metav1.ConditionStatus
+		blocked bool
+	}{
+		"wrong file":              {other, metav1.ConditionTrue, true},
+		"changed on the machines": {other, metav1.ConditionFalse, false},
+		"rotation":                {right.WithSuccessor(other).Advance(), metav1.ConditionTrue, false},
+	} {
+		cluster.Status.Conditions = []metav1.Condition{{Type: clusterv1.RemoteConnectionProbeCondition, Status: c.probe}}
+		there[0] = credentials.PairSecret("default", "demo", credentials.ClusterCA, c.ca)
+		s := mustObserve(t, fakeReader{Reader: newFakeClient(t, append(there, stored)...)})
+		outcome := Plan(s).Outcome
+		blocked := outcome.Kind == plan.Blocked && outcome.Reason == "InvalidCertificate" && outcome.Awaited.Name == "demo-ca"
+		if blocked != c.blocked || (s.FreshKubeconfig == nil) != c.blocked {
+			t.Errorf("%s: the outcome is %s, and a kubeconfig is generated: %t", name, outcome, s.FreshKubeconfig != nil)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -118,6 +119,16 @@ func CACertHashes(certPEM []byte) ([]string, error) {
 		hashes = append(hashes, "sha256:"+hex.EncodeToString(sum[:]))
 	}
 	return hashes, nil
+}
+
+// AreUnrelated reports whether two valid PEM bundles have no public key in common. A renewed certificate keeps its key, and each step of a
+// rotation keeps one of the previous step.
+func AreUnrelated(one, other []byte) bool {
+	first, errFirst := parseCertificates(one)
+	second, errSecond := parseCertificates(other)
+	return errFirst == nil && errSecond == nil && !slices.ContainsFunc(first, func(a *x509.Certificate) bool {
+		return slices.ContainsFunc(second, func(b *x509.Certificate) bool { return samePublicKey(a.PublicKey, b.PublicKey) })
+	})
 }
 
 // parseCertificates returns at least one certificate. It refuses other PEM blocks: a private key in tls.crt

@@ -109,7 +109,7 @@ var advisersByOutcome = map[string]adviser{
 	"VersionDowngrade": Advisor.forWrongField, "NetworkDiffers": Advisor.forWrongField, "VersionSkipped": Advisor.forWrongField,
 	"SurgeNeeded": Advisor.forWrongField, "TooManyReplicas": Advisor.forWrongField,
 
-	"CertificateMissing": Advisor.forSecret, "InvalidCertificate": Advisor.forSecret, "KubeconfigMissing": Advisor.forSecret,
+	"CertificateMissing": Advisor.forLostKeys, "InvalidCertificate": Advisor.forSecret, "KubeconfigMissing": Advisor.forSecret,
 	"InvalidKubeconfig": Advisor.forSecret, "KubeconfigNotRenewable": Advisor.forSecret,
 }
 
@@ -347,17 +347,6 @@ func (a Advisor) forHealthCheck(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice(text), a.edit(cause.Object)}
 	}
 	return nil
-}
-
-func (a Advisor) forSecret(cause diagnosis.Problem) []Suggestion {
-	selector := shell.Words("")
-	if a.Tree.Cluster != nil {
-		selector = shell.Words(shell.Command(" -l %s", clusterv1.ClusterNameLabel+"="+a.Tree.Cluster.Name))
-	}
-	return []Suggestion{
-		advice("restore or correct the Secret that the root cause names; the cluster has these:"),
-		run("kubectl get secrets%s%s", operations.NamespaceFlag(cause.GetNamespace()), selector),
-	}
 }
 
 // forBootstrapConfig suggests to edit the source of a bootstrap configuration: the control plane, the template of the
