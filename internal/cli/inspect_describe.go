@@ -25,7 +25,7 @@ func (t *tool) describeCommand() *cobra.Command {
 
 func (t *tool) describeClusterCommand() *cobra.Command {
 	var flags targetFlags
-	var options outline.Options
+	options := outline.Options{Findings: true}
 	var output tableOrFormat
 	var watch bool
 	command := &cobra.Command{
@@ -81,6 +81,7 @@ func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name stri
 	if tree.Cluster == nil {
 		return clusterNotFound(cluster.Namespace, name, nil)
 	}
+	tree.Now = t.now()
 	root := outline.New(tree, options)
 	if output != formatTable {
 		described := newTreeRowOutput(root)

@@ -50,6 +50,7 @@ func (t *tool) watchTree(ctx context.Context, m *managementCluster, cluster *clu
 			p.println("%s.", cmp.Or(move.Whereabouts(ctx, m.client, key), fmt.Errorf("Cluster %s was deleted", key)))
 			return nil
 		}
+		tree.Now = t.now()
 		if err := printer.print(tree); err != nil {
 			return err
 		}

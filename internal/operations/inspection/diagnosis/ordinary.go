@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
@@ -39,6 +40,9 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 	}
 	if c.Reason == starts.WaitingReason {
 		return c.LastTransitionTime.Add(usualTurn)
+	}
+	if c.Type == healing.Condition && c.Reason == healing.RepairingReason && !root.NeedsAction {
+		return healing.RecordOf(root).Since.Add(usualStart)
 	}
 	usual := root.Outcome.State == outcomes.Waiting && root.Outcome.Reason == c.Reason ||
 		slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active() || getsObjects(tree, root.Object)

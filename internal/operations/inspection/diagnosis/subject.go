@@ -127,7 +127,7 @@ func (p clusterPolicy) report(policy *clustertree.Object, clusters []clusterv1.C
 			own = append(own, cluster.Name)
 			if problem := p.problemOf(clustertree.OfCluster(cluster)); problem != nil {
 				troubled = append(troubled, cluster.Name)
-				if worst == nil || isFalse(*problem) && !isFalse(*worst) {
+				if worst == nil || isFalse(*problem) && (!isFalse(*worst) || worst.Reason == etcdv1.SnapshotsNotSupportedReason) {
 					worst, outcome.Awaited = problem, facts.Subject{Kind: clusterv1.ClusterKind, Name: cluster.Name}
 				}
 			}
@@ -137,7 +137,7 @@ func (p clusterPolicy) report(policy *clustertree.Object, clusters []clusterv1.C
 	case len(troubled) > 1:
 		worst.Message += " (not ready for the Clusters " + plan.JoinFirst(troubled, most, ", ") + ")"
 	case len(own)+len(superseded) == 0:
-		worst = new(conditions.False(name, configv1.NoClustersReason, "no Cluster of this namespace matches clusterSelector"))
+		worst = new(conditions.False(name, configv1.NoClustersReason, "this namespace has no Cluster that the policy selects"))
 	case len(own) == 0:
 		worst = new(conditions.False(name, SupersededReason, "it has no effect: "+plan.JoinFirst(superseded, most, "; ")))
 	case worst == nil:

@@ -127,8 +127,19 @@ func TestLastingFailureBesideRollouts(t *testing.T) {
 			t.Errorf("with %s, the findings are %+v, and the commands %v", changes[0], why.Findings, why.Commands)
 		}
 		tree, _ := v.fleet.Tree(v.key)
+		tree.Now = v.fleet.Now()
 		if problems := diagnosis.Problems(tree); slices.ContainsFunc(problems, func(p diagnosis.Problem) bool { return p.NeedsAction }) {
 			t.Errorf("with %s, a wait ends for %v", changes[0], problems)
+		}
+	}
+}
+
+func TestRunningRepairIsProgress(t *testing.T) {
+	for since, want := range map[string]bool{"11:59": true, "11:40": false} {
+		v := threeHosts(t, "Machine/a PartsHealthy False Repairing starting its services",
+			"Machine/a @"+healing.RecordAnnotation+` {"id":1,"step":"Starting","started":true,"since":"2026-11-26T`+since+`:00Z"}`)
+		if why := v.why(); rootOf(why).InProgress(v.fleet.Now()) != want {
+			t.Errorf("since %s: %+v", since, why)
 		}
 	}
 }

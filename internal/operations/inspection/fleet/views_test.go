@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inspection/findings"
+	"github.com/slipway-project/slipway/internal/operations/inspection/outline"
 	"github.com/slipway-project/slipway/internal/operations/inspection/remedy"
 	"github.com/slipway-project/slipway/test/messages/verdicts"
 )
@@ -157,6 +158,18 @@ func (v *views) levels(collector prometheus.Collector) (levels []string) {
 	return levels
 }
 
+// described returns the reasons in slipway describe.
+func (v *views) described() (reasons []string) {
+	tree, _ := v.fleet.Tree(v.key)
+	tree.Now = v.fleet.Now()
+	for rows := []outline.Row{outline.New(tree, outline.Options{Findings: true})}; len(rows) > 0; rows = append(rows[1:], rows[0].Children...) {
+		if rows[0].Condition != nil {
+			reasons = append(reasons, rows[0].Condition.Reason)
+		}
+	}
+	return reasons
+}
+
 // expectTrouble fails if one of the views calls the cluster fine.
 func (v *views) expectTrouble(level diagnosis.Level) {
 	v.Helper()
@@ -164,6 +177,9 @@ func (v *views) expectTrouble(level diagnosis.Level) {
 	rules, err := os.ReadFile("../../../../deploy/monitoring/alerts.yaml")
 	if !slices.Contains(levels, string(level)) || !strings.Contains(string(rules), fmt.Sprintf("slipway_cluster_finding{level=%q}", level)) {
 		v.Errorf("the levels are %v, want %s with a rule (%v)", levels, level, err)
+	}
+	if len(why.Findings) > 0 && why.Findings[0].NeedsAction && !slices.Contains(v.described(), why.Findings[0].Reason) {
+		v.Errorf("describe has the reasons %v, and not that of %+v", v.described(), why.Findings[0])
 	}
 	calm := page.Tone != Bad && page.Tone != Warn && page.State != Paused && level != diagnosis.Stalled
 	if why.Ready && len(why.Warnings) == 0 || len(why.Findings) == 0 || v.listed() == "" || page.Cause == "" || page.State == Ready || calm {

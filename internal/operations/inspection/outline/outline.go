@@ -75,6 +75,8 @@ type Options struct {
 	Conditions []string
 	// Wide shows all columns, independent of the terminal's width.
 	Wide bool
+	// Findings adds those that need action and that no other row shows. The tree needs its time for that.
+	Findings bool
 }
 
 func (o Options) showsAllConditions(kind, name string) bool {
@@ -134,6 +136,9 @@ func New(tree clustertree.Tree, o Options) Row {
 			others.Children = append(others.Children, o.newRow("", clustertree.Of(other), clusterv1.ReadyCondition))
 		}
 		root.Children = append(root.Children, others)
+	}
+	if o.Findings {
+		root.Children = append(root.Children, findingRows(tree, root)...)
 	}
 	return root
 }
