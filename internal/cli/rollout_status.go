@@ -98,6 +98,7 @@ func (t *tool) readRollout(ctx context.Context, m *managementCluster, key client
 	if err != nil {
 		return "", tree, err
 	}
+	tree.Now = t.now()
 	return status.NotStarted(ctx, m.client, tree.Cluster, plans), tree, nil
 }
 

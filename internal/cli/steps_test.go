@@ -102,6 +102,8 @@ func TestWaitContinuesDuringReplacement(t *testing.T) {
 	c.persistentProblem(late, now)
 	if stuck, _ := c.persistentProblem(late, now.Add(problemGracePeriod)); stuck == nil || !strings.Contains(diagnosis.ProblemDetails(*stuck), "delete Machine") {
 		t.Errorf("the wait continues although no Machine is replaced before its end: %v", stuck)
+	} else if text := (clusterWait{}).stuckError(*stuck).Error(); !strings.Contains(text, "before this wait ends") {
+		t.Errorf("slipway why needs no action, but the wait ends with: %s", text)
 	}
 
 	tree.HealthChecks = nil

@@ -118,14 +118,24 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		}
 		if stuck != nil {
 			p.failed()
-			return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, diagnosis.ProblemDetails(*stuck)),
-				"The controllers then continue. For details, run: %s", shell.Command("slipway why %s/%s%s", strings.ToLower(stuck.Kind), stuck.GetName(), operations.NamespaceFlag(a.key.Namespace)))
+			return a.stuckError(*stuck)
 		}
 		if err := t.reportHold(a, current, problems, deadline, p); err != nil {
 			return err
 		}
 		graceLeft = cmp.Or(next, time.Minute) // a failure or a wait that lasts causes no event
 	}
+}
+
+// stuckError ends a wait with its cause.
+func (a clusterWait) stuckError(stuck diagnosis.Problem) error {
+	why := shell.Command("slipway why %s/%s%s", strings.ToLower(stuck.Kind), stuck.GetName(), operations.NamespaceFlag(a.key.Namespace))
+	if stuck.Replacement != nil {
+		return withHint(fmt.Errorf("Cluster %s cannot become %s before this wait ends: %s", a.key, a.targetState, diagnosis.ProblemDetails(stuck)),
+			"Unless you act first, %s. For details, run: %s", stuck.Replacement, why)
+	}
+	return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, diagnosis.ProblemDetails(stuck)),
+		"The controllers then continue. For details, run: %s", why)
 }
 
 // warnOfBlock is for a change that is complete although a controller of its cluster is stopped. A wait in several phases warns once.
@@ -166,7 +176,7 @@ func (a clusterWait) lastingProblems(tree clustertree.Tree, deadline time.Time) 
 	list := diagnosis.WithOverdue(tree, a.problems(tree))
 	for i, problem := range list {
 		if problem.Replacement != nil && problem.Replacement.Due.After(deadline) {
-			list[i].NeedsAction, list[i].Replacement = true, nil
+			list[i].NeedsAction = true
 		}
 	}
 	return diagnosis.ActionFirst(list)
@@ -184,7 +194,7 @@ type problemTracker struct {
 // otherwise.
 func (c *problemTracker) reportReplacements(p *progress, list []diagnosis.Problem) {
 	for _, problem := range list {
-		if replacement := problem.Replacement; replacement != nil && !c.replaced[replacement.Machine] {
+		if replacement := problem.Replacement; replacement != nil && !problem.NeedsAction && !c.replaced[replacement.Machine] {
 			c.replaced[replacement.Machine] = true
 			p.println("%s. No action is needed: %s.", diagnosis.ProblemSummary(problem), replacement)
 		}
