@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // Snapshot is the input of Plan, not a snapshot of etcd.
@@ -35,8 +36,10 @@ type Snapshot struct {
 	Unsupported string
 	// MemberHealthy is true if a Machine reports a healthy member.
 	MemberHealthy bool
-	Demand        snapshots.Demand
-	Job           *snapshots.Job
+	// HealthySince is the time since which the first of these members has been healthy.
+	HealthySince time.Time
+	Demand       snapshots.Demand
+	Job          *snapshots.Job
 }
 
 func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs Jobs) (Snapshot, error) {
@@ -85,7 +88,11 @@ func observeControlPlane(ctx context.Context, reader engine.Reader, s *Snapshot)
 	var versions []string
 	for i := range list.Items {
 		if machine := &list.Items[i]; machines.IsControlPlane(machine) && metav1.IsControlledBy(machine, controlPlane) {
-			versions, s.MemberHealthy = append(versions, inplace.DataVersion(machine)), s.MemberHealthy || hasHealthyMember(machine)
+			versions = append(versions, inplace.DataVersion(machine))
+			if hasHealthyMember(machine) {
+				healthy := conditions.Find(machine.Status.Conditions, controlplanev1.EtcdMemberHealthyCondition)
+				s.MemberHealthy, s.HealthySince = true, plan.Earliest(s.HealthySince, healthy.LastTransitionTime.Time)
+			}
 		}
 	}
 	identity, err := snapshots.NewIdentity(s.Cluster.Name, controlPlane.Spec.KubeadmConfigSpec, func(name string) (map[string][]byte, error) {

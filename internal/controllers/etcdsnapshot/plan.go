@@ -35,7 +35,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 		decided.Recheck = plan.Earliest(decided.Recheck, s.Now.Add(keysRecheck))
 	}
 	fails := record.Failures > 0 && !record.Failed.Unsupported
-	if fails && isRepeated(s) {
+	if fails && isRepeated(s) && !etcdHasReturned(s, record) {
 		decided = decided.AfterFailure(etcdv1.SnapshotFailedReason, "etcd snapshots fail: "+record.Failed.Problem)
 	}
 	planned := plan.New(decided, status(s, record))
@@ -49,6 +49,11 @@ func Plan(s Snapshot) plan.Plan[Status] {
 func isRepeated(s Snapshot) bool {
 	paused, _ := lifecycle.Paused(s.Cluster, s.Cluster)
 	return !paused && s.Unsupported == "" && snapshots.Suspended(s.Cluster) == "" && s.MemberHealthy
+}
+
+// etcdHasReturned reports whether the last attempt fell into an outage of etcd that is over.
+func etcdHasReturned(s Snapshot, record snapshots.Record) bool {
+	return s.HealthySince.After(record.Failed.Time) && !s.HealthySince.After(s.Now)
 }
 
 func decide(s Snapshot, record snapshots.Record, recorded bool) plan.Decision {
@@ -101,8 +106,9 @@ func nextAttempt(s Snapshot, record snapshots.Record) (reason string, at time.Ti
 	default:
 		at = snapshots.NextSlot(s.Policy.Spec.Schedule, s.Cluster, saved.Time)
 	}
-	// A new request or a corrected policy need not wait for the pause after a failure.
-	if failed := record.Failed; record.Failures > 0 && failed.Demand == s.Demand && !failed.Time.After(s.Now.Add(clockSkew)) {
+	// A new request, a corrected policy and the return of etcd end the pause after a failure.
+	unchanged := record.Failed.Demand == s.Demand && !etcdHasReturned(s, record)
+	if failed := record.Failed; record.Failures > 0 && unchanged && !failed.Time.After(s.Now.Add(clockSkew)) {
 		at = failed.Time.Add(min(firstRetry<<min(record.Failures-1, 10), lastRetry, snapshots.Interval(s.Policy.Spec.Schedule)))
 	}
 	return reason, at
