@@ -97,6 +97,7 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 	isCluster := start.Kind == clusterv1.ClusterKind && tree.Cluster != nil
 	if isCluster && start.GetDeletionTimestamp() == nil && paused(start) == nil {
 		add(Failed, a.failures(root)...)
+		add(Stalled, a.overdueBeside(start, root)...)
 		add(Blocked, a.blockedParts(start)...)
 		add(Warning, a.risks()...)
 	}

@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -105,13 +106,15 @@ func (a analysis) withOutcomes(start clustertree.Object, chain Chain) Chain {
 	mayBeCause := func(p Problem) bool {
 		return p.Kind != helmv1.HelmReleaseProxyKind || start.Kind != clusterv1.ClusterKind || explainsCluster(p.Object, start)
 	}
+	// Also beside a stop, which may have nothing to do with the wait.
+	if last >= 0 && a.isOverdue(root) {
+		chain.Problems[last].NeedsAction, chain.Problems[last].Overdue = true, true
+	}
 	switch stopped := partition(a.stopped(start), mayBeCause); {
 	case len(stopped) > 0 && last >= 0 && root.Replacement == nil && (a.levelOf(root) == Failed || !mayBeCause(stopped[0])):
 		chain.Problems[last].NeedsAction = true // the failure explains more, and the stop is a finding of its own
 	case len(stopped) > 0:
 		return a.redirect(chain, a.path(start, stopped[0]))
-	case last >= 0 && a.isOverdue(root):
-		chain.Problems[last].NeedsAction, chain.Problems[last].Overdue = true, true
 	case last < 0 && len(chain.AlsoNotReady) == 0: // otherwise the wait may be an effect
 		for _, object := range a.parts(start) {
 			o := HeldBy(a.Tree, object, outcomes.Waiting)
@@ -122,6 +125,19 @@ func (a analysis) withOutcomes(start clustertree.Object, chain Chain) Chain {
 		}
 	}
 	return chain
+}
+
+// overdueBeside returns the overdue waits of a running Cluster whose root cause does not explain them.
+func (a analysis) overdueBeside(cluster clustertree.Object, root Problem) (list []Problem) {
+	if !root.NeedsAction || !slices.Contains(besideRollouts, root.Outcome.Controller) || !lifecycle.HasRun(a.Cluster) {
+		return nil
+	}
+	for _, child := range a.children(cluster) {
+		if cause := RootCause(a.Tree, child).root(); cause.Overdue {
+			list = append(list, cause)
+		}
+	}
+	return list
 }
 
 // isOverdue takes any step of a Machine as progress of the objects above it, because a rollout of many machines takes hours.

@@ -74,7 +74,7 @@ func Problems(tree clustertree.Tree) []Problem {
 // besideRollouts are the controllers without which the machines of a Cluster still change, so that they end no wait for those.
 var besideRollouts = []string{
 	addons.Installer, "dnsspread", "clusterresourceset-binding", "hostreboot", "etcdsnapshot", "volumepolicy", "kubeletcertificates", "machineheal",
-	"machinetasks", "machinedelivery",
+	"machinetasks", "machinedelivery", "hostcluster",
 }
 
 // ClusterProblems returns the problems of the Cluster itself: a pause, a hook, or a missing object. Its other conditions

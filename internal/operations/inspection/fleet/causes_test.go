@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -130,6 +131,19 @@ func TestLastingFailureBesideRollouts(t *testing.T) {
 		tree.Now = v.fleet.Now()
 		if problems := diagnosis.Problems(tree); slices.ContainsFunc(problems, func(p diagnosis.Problem) bool { return p.NeedsAction }) {
 			t.Errorf("with %s, a wait ends for %v", changes[0], problems)
+		}
+	}
+}
+
+func TestStopHidesNoOverdueWait(t *testing.T) {
+	for _, stop := range []string{"Cluster/demo etcdsnapshot", "Machine/a machinetasks"} {
+		v := threeHosts(t, "Cluster/demo RollingOut True RollingOut", "KubeadmControlPlane/demo RollingOut True RollingOut",
+			stop+".slipway.dev/Failing True DiskFull")
+		tree, _ := v.fleet.Tree(v.key)
+		tree.Now = v.fleet.Now().Add(time.Hour)
+		found := diagnosis.Findings(tree, clustertree.OfCluster(tree.Cluster))
+		if len(found) != 2 || found[0].Condition.Reason != "DiskFull" || !found[1].Overdue {
+			t.Errorf("%s: the findings are %v", stop, found)
 		}
 	}
 }

@@ -75,7 +75,7 @@ type Options struct {
 	Conditions []string
 	// Wide shows all columns, independent of the terminal's width.
 	Wide bool
-	// Findings adds those that need action and that no other row shows. The tree needs its time for that.
+	// Findings adds a row for each finding that needs action and that no other row shows. It requires Tree.Now.
 	Findings bool
 }
 

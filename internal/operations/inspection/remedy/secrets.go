@@ -3,6 +3,8 @@
 package remedy
 
 import (
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -26,7 +28,7 @@ func (a Advisor) forSecret(cause diagnosis.Problem) []Suggestion {
 func (a Advisor) forLostKeys(cause diagnosis.Problem) []Suggestion {
 	cluster, name, namespace := a.Tree.Cluster, cause.Outcome.Awaited.Name, operations.NamespaceFlag(cause.GetNamespace())
 	for _, purpose := range credentials.Purposes() {
-		if cluster == nil || !lifecycle.HasRun(cluster) || name != credentials.SecretName(cluster.Name, purpose) {
+		if cluster == nil || !lifecycle.HasRun(cluster) || name != credentials.SecretName(cluster.Name, purpose) || a.isOfExternalEtcd(purpose) {
 			continue
 		}
 		cert, key := credentials.FilesOnMachines(purpose)
@@ -39,4 +41,13 @@ func (a Advisor) forLostKeys(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice(first + ":"), create, run("kubectl label secret %s%s %s", name, namespace, clusterv1.ClusterNameLabel+"="+cluster.Name)}
 	}
 	return a.forSecret(cause)
+}
+
+// isOfExternalEtcd is true for a CA whose key no control-plane machine has.
+func (a Advisor) isOfExternalEtcd(purpose credentials.Purpose) bool {
+	if a.Tree.ControlPlane == nil || purpose != credentials.EtcdCA {
+		return false
+	}
+	_, external, _ := unstructured.NestedFieldNoCopy(a.Tree.ControlPlane.Object, "spec", "kubeadmConfigSpec", "clusterConfiguration", "etcd", "external")
+	return external
 }
