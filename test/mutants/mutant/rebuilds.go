@@ -15,8 +15,8 @@ var rebuildMutants = []Mutant{
 		Name: "rebuild-without-majority", Invariant: "etcd keeps its quorum", Scenario: "a rebuild is requested while another member is off",
 		Description: "a request for a rebuild skips its checks",
 		File:        "internal/controllers/machineheal/state_etcd.go",
-		Old:         "var running precedence.Set",
-		New:         "if m.record().Force {\nreturn \"\"\n}\nvar running precedence.Set",
+		Old:         "answer, cause := s.otherOperations()",
+		New:         "if m.record().Force {\nreturn \"\"\n}\nanswer, cause := s.otherOperations()",
 	},
 	{
 		Name: "rebuild-meets-rollout", Invariant: "a rebuild keeps its Machine", Scenario: "an upgrade begins during a rebuild",
