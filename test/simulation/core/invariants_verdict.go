@@ -74,6 +74,8 @@ type block struct {
 	outcome plan.Outcome
 	process *Process
 	since   time.Time
+	// generation is that of the object at that time. A block reaches the status again after each change of the spec.
+	generation int64
 }
 
 // verdictChecks is the state of both invariants in one management cluster.
@@ -93,7 +95,7 @@ func (sim *Simulation) noteOutcome(kind schema.GroupKind, result engine.Reconcil
 		if v.blocks == nil {
 			v.blocks = map[blockedWork]block{}
 		}
-		v.blocks[work] = block{result.Outcome, sim.Actor.Process, sim.Now}
+		v.blocks[work] = block{result.Outcome, sim.Actor.Process, sim.Now, sim.generationOf(work)}
 	}
 }
 
@@ -119,7 +121,10 @@ func (sim *Simulation) checkVerdicts(now time.Time) {
 		case b.process.Dead:
 			delete(v.blocks, work)
 		case disturbed:
-			b.since = now.Add(GracePeriod)
+			b.since, b.generation = now.Add(GracePeriod), sim.generationOf(work)
+			v.blocks[work] = b
+		case b.generation != sim.generationOf(work):
+			b.since, b.generation = slices.MaxFunc([]time.Time{b.since, now}, time.Time.Compare), sim.generationOf(work)
 			v.blocks[work] = b
 		case now.Sub(b.since) >= publishingTime && (!unchanged || v.checkedAt.Sub(b.since) < publishingTime):
 			sim.checkBlock(work, b, now)
@@ -143,6 +148,13 @@ func (sim *Simulation) checkVerdicts(now time.Time) {
 	if !sim.hadFault {
 		sim.checkNoAlarm(diagnosis.Findings(tree, start), now)
 	}
+}
+
+func (sim *Simulation) generationOf(work blockedWork) int64 {
+	if object := sim.Store.Find(work.kind, work.key); object != nil {
+		return object.GetGeneration()
+	}
+	return 0
 }
 
 func compareWork(a, b blockedWork) int {
