@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/slipway-project/slipway/internal/model/safety/replay"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -75,6 +76,9 @@ func printMoveReport(out io.Writer, flags moveFlags, report move.Report) {
 		list("Shared objects, which are copied and also stay in the source:", report.Shared)
 	}
 	list("Objects that stay in the source and are not copied:", report.Left)
+	if len(report.Withdrawn) > 0 && !flags.dryRun {
+		line("The import %s.", replay.Report(report.Withdrawn))
+	}
 	for _, text := range moveSummary(flags, report) {
 		line("%s", text)
 	}

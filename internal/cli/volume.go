@@ -86,6 +86,8 @@ func (t *tool) printVolumes(entries []volumeops.Entry) error {
 			entry.Claim += " (copy)"
 		} else if entry.Missing {
 			entry.Claim += " (folder missing)"
+		} else if entry.New {
+			entry.Claim += " (new volume)"
 		}
 		age := "-"
 		if !entry.Saved.IsZero() {
@@ -107,7 +109,8 @@ the Machine has now; a volume that is created later protects the Machine again. 
 nothing, but a rollout, scale-down, repair or deletion that is waiting for the Machine continues at once.
 
 When the machine is gone, the controllers delete its volumes with their claims and Pods. A StatefulSet then starts with
-an empty volume. Other claims have to be created again.`,
+an empty volume. Other claims have to be created again. If a claim has backups, slipway why then asks you to
+restore one, or to accept the new volume.`,
 		Example: "  slipway volume discard demo-workers-7b9xk-2fq8d",
 		Args:    oneName("machine"),
 		RunE: func(command *cobra.Command, arguments []string) error {

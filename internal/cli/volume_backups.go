@@ -49,6 +49,10 @@ while the last changes are copied, so the backup of all their claims looks like 
 shuts the Pods down instead. A rule can also run commands in the Pod, with consistency: Commands, commands:
 {before: [PROGRAM, ARGUMENT], after: [PROGRAM]}.
 
+If a claim with backups gets a new volume, as when its application starts before the restore, the backups of
+that volume are provisional: restores pass them over, and slipway why asks for a decision. If the new volume is
+intended, save it once with --accept-new-volume.
+
 The controllers put the encryption key into the Secret CLUSTER-volume-key. No volume backup can be restored
 without it, so run slipway backup next: the management backup contains that Secret.`,
 		Example: "  slipway volume backup default/data-db-0 --cluster demo\n  slipway volume backups demo",
@@ -119,10 +123,14 @@ func (t *tool) printVolumeBackups(list []volumetasks.Backup) error {
 }
 
 func consistencyOf(b volumetasks.Backup) string {
+	text := string(b.Consistency)
 	if b.Repaired {
-		return string(b.Consistency) + " (repaired)"
+		text += " (repaired)"
 	}
-	return string(b.Consistency)
+	if b.Provisional {
+		text += " (provisional)"
+	}
+	return text
 }
 
 func (t *tool) readVolumeBackups(ctx context.Context, flags snapshotStoreFlags, name string) ([]volumetasks.Backup, error) {

@@ -42,7 +42,8 @@ is dead, the volume is restored on another one.
 
 A name with * restores the newest backups of all claims that match and have no data. --missing restores only
 claims that exist in the cluster but have lost their folder, machine or volume. Both show a plan, ask once,
-and can be repeated.`,
+and can be repeated. They fail if a claim does not get its data, for example because its application has
+already started on a new volume.`,
 		Example: `  slipway volume restore 'shop/*' --cluster demo
   slipway volume restore --missing --cluster demo
   slipway volume restore default/data-db-0 --cluster demo --from 5e0c7a31 --overwrite --together
@@ -63,7 +64,7 @@ and can be repeated.`,
 	flags.addFlags(command)
 	f, options := command.Flags(), &flags.spec.Restore
 	f.StringVar(&flags.spec.ToMachine, "to", "", toMachineHelp)
-	f.StringVar(&options.ID, "from", "", "ID of the backup, from slipway volume backups (default: the newest)")
+	f.StringVar(&options.ID, "from", "", "ID of the backup, from slipway volume backups (default: the newest that is not provisional)")
 	f.StringVar(&options.FromClaim, "from-claim", "", "claim of the backup (default: the same)")
 	f.StringVar(&options.FromCluster, "from-cluster", "", "cluster of the backup in this namespace, which may be deleted (default: the same)")
 	f.BoolVar(&options.Overwrite, "overwrite", false, "give up the data that the claim has now")

@@ -104,8 +104,14 @@ func (t *tool) followTasks(tasks volumeops.Tasks, work func(tasks volumeops.Task
 }
 
 func (t *tool) followTask(ctx context.Context, tasks volumeops.Tasks, spec storagev1.VolumeTaskSpec) error {
+	return t.followRun(ctx, tasks, spec, volumeops.Tasks.Run)
+}
+
+type taskRunner func(volumeops.Tasks, context.Context, storagev1.VolumeTaskSpec) (summary string, _ error)
+
+func (t *tool) followRun(ctx context.Context, tasks volumeops.Tasks, spec storagev1.VolumeTaskSpec, run taskRunner) error {
 	return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error {
-		summary, err := tasks.Run(ctx, spec)
+		summary, err := run(tasks, ctx, spec)
 		if err == nil {
 			done(summary)
 		}
@@ -119,11 +125,24 @@ func (p *progress) showTask(status storagev1.VolumeTaskStatus) {
 	}
 	p.warnOnce(status.Warning)
 	p.start(status.Step)
-	if status.BytesDone > 0 { // the message would change with each amount
+	switch {
+	case status.Blocked:
+		p.showCause(phrase.OneLine(status.Message))
+	case status.BytesDone > 0: // the message would change with each amount
 		p.setAmount(volumes.Size(status.BytesDone) + " of " + volumes.Size(max(status.Bytes, status.BytesDone)))
-	} else {
+	case status.Message != "" || status.Warning == "":
 		p.setAmount("")
 		p.setDetail(phrase.OneLine(status.Message))
+	}
+}
+
+// showCause prints a line of its own, because a terminal cuts the detail of a phase, and an amount hides it.
+func (p *progress) showCause(cause string) {
+	p.mu.Lock()
+	phase, logged := p.phase, p.columns == 0 && p.detail == cause
+	p.mu.Unlock()
+	if !logged {
+		p.println("  %s: %s", phase, cause)
 	}
 }
 
@@ -141,9 +160,15 @@ func (t *tool) taskCommand(command *cobra.Command, spec *storagev1.VolumeTaskSpe
 	if spec.Action == storagev1.Move || spec.Action == storagev1.Backup {
 		command.Flags().BoolVar(&spec.AllowOutage, "allow-outage", false, "also stop Pods whose PodDisruptionBudget can never allow it")
 	}
+	var accept bool
+	if spec.Action == storagev1.Backup {
+		command.Flags().BoolVar(&accept, volumetasks.AcceptFlag, false, "the claim's new volume is intended, so restores take this backup from now on")
+	}
 	return t.claimCommand(command, func(ctx context.Context, tasks volumeops.Tasks, claim string) error {
 		spec.Claim = claim
-		if claim != "" {
+		if accept {
+			return t.followRun(ctx, tasks, *spec, volumeops.Tasks.Accept)
+		} else if claim != "" {
 			return t.followTask(ctx, tasks, *spec)
 		}
 		return t.followTasks(tasks, func(tasks volumeops.Tasks, done func(string)) error { return tasks.RunOnAll(ctx, spec.Action, done) })

@@ -4,11 +4,14 @@ package cli
 
 import (
 	"errors"
+	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -43,4 +46,19 @@ func TestVolumeCommands(t *testing.T) {
 	c.expect("volume discard a -n default --yes", 0, "withdraw")
 	c.expect("volume list shop -o json", 0, `"Discarded"`, `!"Guarded"`)
 	c.expect("volume discard a", 0, "No volume holds")
+}
+
+// On a terminal, the amount of one claim hides the detail of the phase.
+func TestCauseOfAStandstillGetsALine(t *testing.T) {
+	const cause = "shop/data: the Node cannot get the image shop:1"
+	for _, columns := range []int{0, 40} {
+		var out strings.Builder
+		p := newProgress(&out, time.Now)
+		p.showTask(storagev1.VolumeTaskStatus{Step: "Restoring", Bytes: 2 << 20, BytesDone: 1 << 20})
+		p.columns = columns
+		p.showTask(storagev1.VolumeTaskStatus{Step: "Restoring", Blocked: true, Message: cause})
+		if p.done(""); !strings.Contains(out.String(), cause+"\n") {
+			t.Errorf("with %d columns: %q", columns, &out)
+		}
+	}
 }

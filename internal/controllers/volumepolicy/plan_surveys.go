@@ -52,7 +52,8 @@ func (p *planner) survey() []plan.Action {
 }
 
 // nextSearch has other inputs after each event that can take a folder away or bring one: a boot, a Node that returns, a switch to another
-// folder, and a restore of etcd, which interrupts the connection. A new volume is none, because it has just got its folder.
+// folder, and a restore of etcd, which interrupts the connection. A new volume has just got its folder, and counts only if it may have to
+// continue the backups of its claim.
 func (s *state) nextSearch() volumetasks.Run {
 	run := volumetasks.Run{Owner: searchOwner(s.Cluster), Verb: volumetasks.Survey, Spec: storagev1.VolumeTaskSpec{ClusterName: s.Cluster.Name}}
 	run.Inputs = fmt.Sprint(s.ConnectedSince.UnixMilli())
@@ -66,6 +67,12 @@ func (s *state) nextSearch() volumetasks.Run {
 		}
 		if !c.switched.IsZero() {
 			run.Inputs += fmt.Sprint(" ", c.switched.Unix())
+		}
+		if s.Policy.Backups != nil && !volumetasks.RuleFor(s.Policy.Backups, c.name).Skip {
+			run.Inputs += " " + c.volume
+			if !c.note.Settled {
+				run.Unsettled = append(run.Unsettled, volumes.Volume{Name: c.volume, Claim: c.name, Restored: c.restored})
+			}
 		}
 	}
 	return run

@@ -56,6 +56,7 @@ type claim struct {
 	// volume is empty if the Machine has only a copy.
 	volume   string
 	switched time.Time
+	restored bool
 	// copy is one of its other volumes there.
 	copy string
 	note volumes.Note
@@ -93,6 +94,7 @@ func newState(snapshot Snapshot) *state {
 		if now, found := s.Search.Usage[c.volume]; searched && found || c.volume == "" {
 			c.note.Missing = now.Missing
 		}
+		s.settle(c, searched)
 	}
 	return s
 }
@@ -106,7 +108,8 @@ func (s *state) add(machine *clusterv1.Machine, volume volumes.Volume) {
 		s.claims = append(s.claims, &claim{name: volume.Claim, machine: machine})
 	}
 	if volume.InUse() {
-		s.claims[len(s.claims)-1].volume, s.claims[len(s.claims)-1].switched = volume.Name, volume.Switched
+		c := s.claims[len(s.claims)-1]
+		c.volume, c.switched, c.restored = volume.Name, volume.Switched, volume.Restored
 	} else {
 		s.claims[len(s.claims)-1].copy = volume.Name
 	}
@@ -124,7 +127,8 @@ func (s *state) updateNote(c *claim) {
 		for _, v := range t.Volumes {
 			savedVolume := t.Spec.Action == storagev1.Backup && t.Step == volumetasks.Succeeded && v.Backup != "" && v.Old.Name == c.note.Volume
 			noteIsOutdated := t.Saved.After(c.note.Saved) || c.note.Saved.After(s.Now)
-			if savedVolume && noteIsOutdated {
+			overwritten := c.restored && t.Saved.Before(c.switched)
+			if savedVolume && noteIsOutdated && !overwritten {
 				c.note.Backup, c.note.Saved = fmt.Sprintf("%.8s", v.Backup), t.Saved
 			}
 		}
@@ -135,6 +139,33 @@ func (s *state) updateNote(c *claim) {
 	}
 	c.note.Since = cmp.Or(c.note.Since, s.Now.UTC().Truncate(time.Second))
 	c.deadline = cmp.Or(c.note.Saved, c.note.Since).Add(2 * volumetasks.Interval(s.Policy.Backups.Schedule))
+}
+
+// settle notes whether the volume of a claim is new. It waits for the end of a restore, which can still be reverted.
+func (s *state) settle(c *claim, searched bool) {
+	earlier, compared := s.Search.Earlier[c.volume]
+	accepts := func(t task) bool {
+		return volumetasks.Accepts(t.VolumeTask) && t.Step == volumetasks.Succeeded &&
+			slices.ContainsFunc(t.Volumes, func(v volumetasks.Volume) bool { return v.Old.Name == c.volume })
+	}
+	restores := func(t task) bool {
+		return t.Spec.Action == storagev1.Restore && t.covers(c.name) && t.Switched && !t.Step.Ended()
+	}
+	switch {
+	case c.deadline.IsZero():
+		c.note.Earlier = volumes.Earlier{}
+	case c.note.Settled:
+	case slices.ContainsFunc(s.tasks, accepts):
+		c.note.Earlier, c.note.Settled = volumes.Earlier{}, true
+	case !searched || !compared || slices.ContainsFunc(s.tasks, restores):
+	case earlier.Backup != "":
+		c.note.Earlier = earlier
+	case c.note.Earlier.Backup != "" && c.restored: // its backups so far are provisional, so the next one is due
+		c.note = volumes.Note{Usage: c.note.Usage, Volume: c.volume, Settled: true}
+		s.updateNote(c)
+	default:
+		c.note.Earlier, c.note.Settled = volumes.Earlier{}, true
+	}
 }
 
 // oldest returns the claim with the first deadline; nil without scheduled backups.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -25,7 +26,7 @@ func (p *planner) availability() []metav1.Condition {
 	const name = storagev1.VolumesAvailableCondition
 	was := conditions.Find(p.Cluster.Status.Conditions, name)
 	lacking := was != nil && was.Reason == storagev1.FolderMissingReason
-	missing := p.missingFolders()
+	missing, fresh := p.missingFolders(), p.newVolumes()
 	var stops []string
 	since := metav1.NewTime(p.Now)
 	for _, t := range p.tasks {
@@ -36,7 +37,7 @@ func (p *planner) availability() []metav1.Condition {
 			}
 		}
 	}
-	message := plan.JoinFirst(slices.Concat(missing, stops), maxNamed, "; ")
+	message := plan.JoinFirst(slices.Concat(missing, fresh, stops), maxNamed, "; ")
 	update := func(before []metav1.Condition, reason, message string) []metav1.Condition {
 		return conditions.Update(before, p.Cluster.Generation, since.Time, conditions.False(name, reason, strings.ToUpper(message[:1])+message[1:]))
 	}
@@ -45,10 +46,22 @@ func (p *planner) availability() []metav1.Condition {
 		return update(p.Cluster.Status.Conditions, storagev1.FolderMissingReason, message)
 	case lacking && p.StrandedUnknown && was.Message != "": // a lost connection repairs nothing
 		return update(p.Cluster.Status.Conditions, was.Reason, was.Message)
+	case len(fresh) > 0:
+		return update(p.Cluster.Status.Conditions, volumes.NewVolumeReason, message)
 	case len(stops) > 0:
 		return update(nil, storagev1.PodsStoppedReason, message)
 	}
 	return nil
+}
+
+func (p *planner) newVolumes() (list []string) {
+	for _, c := range p.claims {
+		if earlier := c.note.Earlier; c.volume != "" && c.note.IsNew() {
+			list = append(list, fmt.Sprintf("the claim %s has a new volume, without the data of its backup %s of %s",
+				c.name, earlier.Backup, earlier.Saved.UTC().Format(time.RFC3339)))
+		}
+	}
+	return list
 }
 
 func (p *planner) missingFolders() (list []string) {

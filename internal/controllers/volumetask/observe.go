@@ -60,7 +60,7 @@ type Workload struct {
 	Kept *corev1.Secret
 	// Holds are the task's own, also the ones that have ended.
 	Holds []corev1.Pod
-	// Quotas and Absent, the objects that the Pods need in vain, are read before a stop.
+	// Quotas and Absent, the objects that the Pods need in vain, are read before a stop. Absent is also read for Pods that do not start.
 	Quotas []corev1.ResourceQuota
 	Absent []Need
 	// Namespace is read for a task that stops Pods; nil if it does not exist.
@@ -132,6 +132,9 @@ func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (
 		quotas := &corev1.ResourceQuotaList{}
 		list(quotas, namespace)
 		w.Quotas, err = quotas.Items, cmp.Or(err, readNeeds(ctx, from, known.returning(), &w))
+	}
+	if err == nil && known.record.Step == volumetasks.Starting && known.age() > usualStart {
+		_ = readNeeds(ctx, from, slices.DeleteFunc(slices.Clone(known.users), serves), &w) // it only explains the wait
 	}
 	if err == nil && known.stopsPods() {
 		found := &corev1.Namespace{}

@@ -24,6 +24,9 @@ import (
 // maxRefusals ends a task whose writes are refused, as by a webhook, while that still costs nothing.
 const maxRefusals = 6
 
+// fromBackup is the cause for which a withdrawn task stops.
+const fromBackup = "it has returned from a backup of the management cluster, and gives up no data without a new request"
+
 // Plan decides the next step of a task.
 func Plan(snapshot Snapshot) plan.Plan[storagev1.VolumeTaskStatus] {
 	s := newState(snapshot)
@@ -75,6 +78,8 @@ func (s *state) decide() plan.Decision {
 		return *s.block("the task or Cluster %s is deleted, or that does not exist", s.spec.ClusterName)
 	case step == volumetasks.Unknown:
 		return *s.block("%s; delete the task, and if its claim is Lost, follow docs/guides/volumes.md#interruptions", s.record.Problem)
+	case step == volumetasks.Checking && s.withdrawn():
+		return *s.block("%s; ask again if you still want that, or end it with: %s", fromBackup, s.command("cancel"))
 	case !s.Workload.OK():
 		return *s.wait("the cluster does not answer: %s", s.Workload.Err)
 	case s.strangeVolume() != "":
@@ -132,6 +137,7 @@ func (s *state) fail(format string, values ...any) *plan.Decision {
 func (s *state) operate(run volumetasks.Run) plan.Operate {
 	run.Owner, run.Spec, run.Record = plan.RefTo(kind, s.Task), s.spec, s.record
 	run.Scheduled = s.Task.Labels[volumetasks.CreatorLabel] == volumetasks.ByPolicy
+	run.Accepted = volumetasks.Accepts(s.Task)
 	return plan.Operate{System: volumetasks.System, Operation: run, Reason: "its step is " + string(s.record.Step), NoEvent: true}
 }
 

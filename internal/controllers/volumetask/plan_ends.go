@@ -156,6 +156,9 @@ func (s *state) clean() *plan.Decision {
 		if !s.isReady(s.record.Target.Node) && s.Job.Verb != volumetasks.RemoveOld && s.keeps(oldCopy) {
 			return s.keepBoth("Machine " + s.record.Target.Machine + " has failed after the switch")
 		}
+		if s.withdrawn() && s.keeps(oldCopy) {
+			return s.keepBoth(fromBackup)
+		}
 		if s.spec.Restore.IfMissing && s.keeps(oldCopy) {
 			return s.leaveOldFolders()
 		}
@@ -172,6 +175,7 @@ func (s *state) clean() *plan.Decision {
 	if running := cmp.Or(s.returnCordon(), s.dropKeepers(), s.await(publish, plan.Nothing, "verifying the backup")); running != nil {
 		return running
 	}
+	s.record.Figures = append(s.record.Figures, s.Job.Figures...)
 	problems := slices.DeleteFunc([]string{cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning), s.jobProblem()}, func(text string) bool { return text == "" })
 	s.record.Problem = records.Short(strings.Join(problems, "; "))
 	if s.Job.Err != "" {
@@ -181,6 +185,7 @@ func (s *state) clean() *plan.Decision {
 }
 
 func (s *state) revert() *plan.Decision {
+	keepsNew := s.record.Switched && s.withdrawn() && !s.spec.Revert // it may have got writes since the user gave it up
 	for _, v := range s.record.Volumes {
 		live := s.liveVolume(v)
 		switch folder := volumes.FolderOf(live); {
@@ -188,7 +193,7 @@ func (s *state) revert() *plan.Decision {
 			if stopping := s.stopPods(where(s.users, isPlaced), true); stopping != nil {
 				return stopping
 			}
-		case live != nil && folder == v.Folder && s.record.Switched:
+		case live != nil && folder == v.Folder && s.record.Switched && !keepsNew:
 			return s.act("", s.detach(live, "a user has given the new copy up")...)
 		case live != nil && folder == v.Folder: // the record is from a backup of the management cluster
 			return s.keepBoth(s.record.Problem)
@@ -208,6 +213,9 @@ func (s *state) revert() *plan.Decision {
 	// The cordon returns when the Pods have.
 	if lifted && s.awaitsPlaces() {
 		return s.wait("waiting until the Pods are on Node %s again", s.record.Source.Node)
+	}
+	if keepsNew && s.keeps(newCopy) {
+		return s.keepBoth(fromBackup)
 	}
 	return cmp.Or(s.removeCopies(newCopy), s.deleteNewClaims(), s.end(volumetasks.Failed))
 }

@@ -82,10 +82,9 @@ func (s *state) awaitPods(node string) *plan.Decision {
 	}
 	for _, pod := range where(s.users, func(pod *corev1.Pod) bool { return !slices.Contains(ready, pod) }) {
 		awaited = "Pod " + pod.Name
-		for _, c := range pod.Status.Conditions {
-			if c.Status == corev1.ConditionFalse && c.Message != "" && s.age() > 30*time.Second {
-				awaited = fmt.Sprintf("Pod %s (%.300s)", pod.Name, c.Message)
-			}
+		if cause := s.whyUnready(pod); cause != "" {
+			awaited += " (" + cause + ")"
+			break
 		}
 	}
 	return s.wait("waiting on Node %s for %s", node, awaited)

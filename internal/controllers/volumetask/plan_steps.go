@@ -25,6 +25,8 @@ func (s *state) giveUp() *plan.Decision {
 	switch {
 	case s.canceled() || s.spec.Revert:
 		return s.fail("it was canceled")
+	case s.withdrawn():
+		return s.fail(fromBackup)
 	case s.namespaceEnds():
 		return s.fail("the namespace %s was deleted", s.live.Namespace.Name)
 	case s.LastFailure != nil && s.LastFailure.Count >= maxRefusals:

@@ -78,6 +78,7 @@ func (s *state) covers(claim string) bool {
 func (s *state) isBackup() bool  { return s.spec.Action == storagev1.Backup }
 func (s *state) isRestore() bool { return s.spec.Action == storagev1.Restore }
 func (s *state) canceled() bool  { return s.Task.DeletionTimestamp != nil }
+func (s *state) withdrawn() bool { return volumetasks.IsWithdrawn(s.Task) }
 
 // switches is true for a task that gives its claims new folders.
 func (s *state) switches() bool { return s.isRestore() || s.spec.Action == storagev1.Move }

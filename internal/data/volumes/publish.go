@@ -23,18 +23,42 @@ func (j *job) publish(ctx context.Context) error {
 	if err == nil {
 		err = j.check(ctx, s, ptr.Deref(policy.VerifyPercentPerMonth, defaultVerifyPercent))
 	}
-	for i, r := range s.repositories {
-		if err == nil {
-			err = r.publish(ctx, volumetasks.BackupOf(j.Record, j.Record.Volumes[i]))
-		}
-	}
 	if err != nil {
 		return err
 	}
-	if err := j.afterBackup(ctx, s, policy.Retention); err != nil {
+	saved, err := j.list(ctx, s)
+	if err != nil {
+		return err
+	}
+	if err := j.afterBackup(ctx, s, saved, policy.Retention); err != nil {
 		j.result.Warning = "old backups were not removed: " + err.Error()
 	}
 	return nil
+}
+
+// list gives each verified backup its description. Only the store decides whether a volume is new, because the management cluster may
+// be from a backup.
+func (j *job) list(ctx context.Context, s session) ([]volumetasks.Backup, error) {
+	var earlier []volumetasks.Backup
+	for _, r := range s.repositories {
+		found, err := r.catalog(ctx, s.Password)
+		if err != nil {
+			return nil, err
+		}
+		earlier = append(earlier, found.backups...)
+	}
+	saved := volumetasks.BackupsOf(j.Record, earlier, j.Accepted)
+	for i, r := range s.repositories {
+		if err := r.publish(ctx, saved[i]); err != nil {
+			return nil, err
+		}
+	}
+	if saved[0].Provisional {
+		j.result.Figures = []string{"provisional, because a volume is new; restores still take the earlier backup"}
+	} else if j.Accepted {
+		j.result.Figures = []string{"restores now take this backup"}
+	}
+	return saved, nil
 }
 
 // check remembers a failure in the store, because the next sample would probably miss the damage.

@@ -37,7 +37,9 @@ func (j *job) findBackups(ctx context.Context) error {
 	}
 	j.result.From = from
 	for _, other := range others.backups {
-		savedWithIt := volumetasks.Together(from, other) && other.Claim != claim
+		// A restore of many gives such a companion its last good backup instead.
+		passedOver := other.Provisional && j.Spec.Restore.IfMissing
+		savedWithIt := volumetasks.Together(from, other) && other.Claim != claim && !passedOver
 		if savedWithIt && !slices.ContainsFunc(j.result.With, func(known volumetasks.Backup) bool { return known.Claim == other.Claim }) {
 			j.result.With = append(j.result.With, other)
 		}
@@ -77,19 +79,20 @@ func (j *job) overwriteCommand() string {
 	return command + " --overwrite --together"
 }
 
-// findBackup returns the newest backup of a claim whose ID begins with a text, and a session that can only read its repository.
+// findBackup returns the backup of a claim whose ID begins with a text, or else its default, and a session that can only read its repository.
 func (j *job) findBackup(ctx context.Context, claim, id string) (none volumetasks.Backup, s session, _ error) {
 	cluster, _ := j.origin()
 	place, list, err := Find(ctx, j.Objects, cluster, claim)
+	standard, _ := volumetasks.Default(list, claim)
 	at := slices.IndexFunc(list, func(backup volumetasks.Backup) bool {
-		return id == "" || len(id) >= 8 && strings.HasPrefix(backup.ID, id)
+		return id == "" && backup.ID == standard.ID || len(id) >= 8 && strings.HasPrefix(backup.ID, id)
 	})
 	switch command := shell.Command("slipway volume backups %s -n %s", cluster.Name, cluster.Namespace); {
 	case err != nil:
 		return none, s, err
 	case at < 0:
 		return none, s, fmt.Errorf("%s has no %s of the claim %s in cluster %s; see: %s", place, strings.TrimSpace("backup "+id), claim, cluster.Name, command)
-	case id == "" && slices.ContainsFunc(list, func(backup volumetasks.Backup) bool { return backup.Volume != list[0].Volume }):
+	case id == "" && volumetasks.IsDoubtful(list, standard):
 		return none, s, fmt.Errorf("the claim %s has had several volumes, and the last may be empty; choose a backup for --from with: %s", claim, command)
 	}
 	opened, err := openRepository(place, cluster, claim)

@@ -54,7 +54,7 @@ func (j *job) applyRetention(ctx context.Context) error {
 }
 
 // afterBackup leaves all after a backup on request, which users make before they restore an old one.
-func (j *job) afterBackup(ctx context.Context, s session, retention etcdv1.Retention) error {
+func (j *job) afterBackup(ctx context.Context, s session, saved []volumetasks.Backup, retention etcdv1.Retention) error {
 	expired, keepsAll := 0, !j.Scheduled || j.restoreIsOpen(ctx)
 	for i, r := range s.repositories {
 		r.removeLeftovers(ctx)
@@ -67,7 +67,7 @@ func (j *job) afterBackup(ctx context.Context, s session, retention etcdv1.Reten
 		if err != nil {
 			return err
 		}
-		count, err := r.expire(ctx, found, volumetasks.BackupOf(j.Record, j.Record.Volumes[i]), retention)
+		count, err := r.expire(ctx, found, saved[i], retention)
 		expired += count
 		if err != nil {
 			return err
@@ -84,7 +84,7 @@ func (j *job) restoreIsOpen(ctx context.Context) bool {
 	tasks := &storagev1.VolumeTaskList{}
 	return j.Objects.List(ctx, tasks, client.InNamespace(j.Owner.Namespace)) != nil || slices.ContainsFunc(tasks.Items, func(task storagev1.VolumeTask) bool {
 		return task.Spec.Action == storagev1.Restore && cmp.Or(task.Spec.Restore.FromCluster, task.Spec.ClusterName) == j.Spec.ClusterName &&
-			!volumetasks.RecordOf(&task).Step.Ended()
+			!volumetasks.RecordOf(&task).Step.Ended() && !volumetasks.IsWithdrawn(&task)
 	})
 }
 

@@ -56,11 +56,31 @@ func (j *job) survey(ctx context.Context) error {
 		found[i] = map[string]volumes.Usage{}
 		group.Go(func() error { return j.surveyMachine(ctx, workload, name, all.Items, found[i]) })
 	}
+	j.result.Earlier = j.findEarlier(ctx)
 	err, j.result.Usage = group.Wait(), map[string]volumes.Usage{}
 	for _, usage := range found {
 		maps.Copy(j.result.Usage, usage)
 	}
 	return err
+}
+
+// storeTimeout keeps a store that fails from delaying the report of missing folders. The backups report that failure.
+const storeTimeout = 10 * time.Second
+
+// findEarlier leaves the volumes whose backups it cannot read to the next survey.
+func (j *job) findEarlier(ctx context.Context) map[string]volumes.Earlier {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	found := map[string]volumes.Earlier{}
+	for _, volume := range j.Unsettled {
+		_, list, err := Find(ctx, j.Objects, j.cluster(), volume.Claim)
+		if err != nil {
+			continue
+		}
+		last, _ := volumetasks.LastGood(list, volume)
+		found[volume.Name] = volumes.Earlier{Backup: fmt.Sprintf("%.8s", last.ID), Saved: last.Time, Together: len(last.With) > 0}
+	}
+	return found
 }
 
 func (j *job) surveyMachine(ctx context.Context, workload client.Reader, name string, all []corev1.PersistentVolume, found map[string]volumes.Usage) error {

@@ -22,6 +22,8 @@ const (
 	NotesAnnotation = "storage.slipway.dev/volumes"
 	// MovingReason is the reason of a deleted Machine that waits for the moves of its volumes.
 	MovingReason = "MovingVolumes"
+	// NewVolumeReason means that a claim with backups has got a new volume, which lacks their data.
+	NewVolumeReason = "NewVolume"
 )
 
 // Notes bring a VolumePolicy to the owners of Machines, and to commands, which reach no machine.
@@ -41,7 +43,21 @@ type Note struct {
 	Since  time.Time `json:"since,omitzero"`
 	Backup string    `json:"backup,omitempty"`
 	Saved  time.Time `json:"saved,omitzero"`
+	// Earlier is set while Volume is a new one that a user has neither restored nor accepted. Settled is true once that is ruled out.
+	Earlier Earlier `json:"earlier,omitzero"`
+	Settled bool    `json:"settled,omitempty"`
 }
+
+// Earlier is the last good backup of a claim, which is from another volume than its present one.
+type Earlier struct {
+	Backup string    `json:"backup"`
+	Saved  time.Time `json:"saved"`
+	// Together is true if other claims were saved with it.
+	Together bool `json:"together,omitempty"`
+}
+
+// IsNew reports whether an application runs on a volume that lacks the data of its claim's backups.
+func (n Note) IsNew() bool { return n.Earlier.Backup != "" && !n.Missing }
 
 // Usage is from the last survey of a Machine.
 type Usage struct {

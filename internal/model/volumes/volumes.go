@@ -26,6 +26,9 @@ const CopyAnnotation = "storage.slipway.dev/copy-of"
 // SwitchedAnnotation on a PersistentVolume is the time at which a move or a restore has given it its present folder.
 const SwitchedAnnotation = "storage.slipway.dev/switched"
 
+// RestoredAnnotation on a PersistentVolume is the ID of the last backup that was restored into it.
+const RestoredAnnotation = "storage.slipway.dev/restored-from"
+
 // CheckClaim is the claim of `slipway check cluster`, and starts the name of its namespace. A killed check must not hold a Machine.
 const CheckClaim = "slipway-check"
 
@@ -39,6 +42,8 @@ type Volume struct {
 	// Copy is true for the old or the new folder of a claim, while a VolumeTask works on it.
 	Copy     bool      `json:"copy,omitempty"`
 	Switched time.Time `json:"switched,omitzero"`
+	// Restored is true if the volume has got the data of a backup.
+	Restored bool `json:"restored,omitempty"`
 	// Foreign is true for other provisioners, whose volumes only cause warnings.
 	Foreign bool `json:"foreign,omitempty"`
 }
@@ -71,6 +76,7 @@ func HostOf(volume *corev1.PersistentVolume) string {
 // From describes a PersistentVolume. hasData is false if it was never used, or if its provisioner is about to delete it.
 func From(object *corev1.PersistentVolume) (volume Volume, hasData bool) {
 	volume = Volume{Name: object.Name, Foreign: object.Annotations["pv.kubernetes.io/provisioned-by"] != Provisioner}
+	volume.Restored = object.Annotations[RestoredAnnotation] != ""
 	if switched, err := time.Parse(time.RFC3339, object.Annotations[SwitchedAnnotation]); err == nil {
 		volume.Switched = switched.UTC()
 	}

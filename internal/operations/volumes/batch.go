@@ -88,7 +88,7 @@ func (b *batch) run(ctx context.Context, i int) error {
 	}
 	leave := sync.OnceFunc(func() { <-b.places })
 	defer leave()
-	tasks, busy := b.tasks, time.Now()
+	tasks, busy, warned := b.tasks, time.Now(), ""
 	tasks.interval, tasks.Report = time.Second, func(status storagev1.VolumeTaskStatus) {
 		switch step := volumetasks.Step(status.Step); {
 		case step == volumetasks.Copying:
@@ -100,10 +100,27 @@ func (b *batch) run(ctx context.Context, i int) error {
 			leave()
 		}
 		b.report(i, status.BytesDone, 0)
+		if status.Blocked {
+			b.pass(storagev1.VolumeTaskStatus{Blocked: true, Message: b.parts[i].name + ": " + status.Message})
+		}
+		if status.Warning != "" && status.Warning != warned {
+			warned = status.Warning
+			b.pass(storagev1.VolumeTaskStatus{Warning: b.parts[i].name + ": " + status.Warning})
+		}
 	}
 	summaries, err := b.parts[i].run(ctx, tasks)
 	b.report(i, b.parts[i].bytes, 1, summaries...)
 	return err
+}
+
+// pass reports the cause or the warning of one part, beside the progress of all.
+func (b *batch) pass(status storagev1.VolumeTaskStatus) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.tasks.Report != nil {
+		status.Step = b.title
+		b.tasks.Report(status)
+	}
 }
 
 func (b *batch) report(i int, copied int64, ended int, summaries ...string) {

@@ -30,6 +30,8 @@ type Entry struct {
 	Saved time.Time `json:"saved,omitzero"`
 	// Missing is true if the machine lacks the folder.
 	Missing bool `json:"missing,omitempty"`
+	// New is true if the volume lacks the data of its claim's backups.
+	New bool `json:"new,omitempty"`
 }
 
 // List returns the volumes in the records of Machines.
@@ -40,7 +42,8 @@ func List(list ...clusterv1.Machine) []Entry {
 		for _, volume := range volumes.RecordOf(&list[i]).Volumes {
 			entry := Entry{Volume: volume, Machine: list[i].Name, State: "Guarded"}
 			if volume.InUse() {
-				entry.Saved, entry.Missing = notes.Claims[volume.Claim].Saved, notes.Claims[volume.Claim].Missing
+				note := notes.Claims[volume.Claim]
+				entry.Saved, entry.Missing, entry.New = note.Saved, note.Missing, note.IsNew()
 			}
 			if volume.Foreign {
 				entry.State = "Unguarded"

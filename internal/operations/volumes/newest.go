@@ -15,14 +15,19 @@ import (
 // emptyBytes is the size of an empty folder.
 const emptyBytes = 4096
 
-// Newest returns the newest backup of each claim, in the groups that were saved together, newest first. It passes over the backups of
-// empty volumes that have replaced ones with data, as after a loss, and over incomplete groups.
+// Newest returns the newest backup of each claim, in the groups that were saved together, newest first. It passes over provisional
+// backups, over the ones that earlier versions have made of empty volumes after a loss, and over incomplete groups.
 func Newest(list []volumetasks.Backup) (groups [][]volumetasks.Backup) {
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b volumetasks.Backup) int {
 		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Claim, b.Claim))
 	})
 	volumetasks.FillWith(list)
+	hasGood := map[string]bool{}
+	for _, b := range list {
+		hasGood[b.Claim] = hasGood[b.Claim] || !b.Provisional
+	}
+	list = slices.DeleteFunc(list, func(b volumetasks.Backup) bool { return b.Provisional && hasGood[b.Claim] })
 	chosen := map[string]bool{}
 	for i, b := range list {
 		if chosen[b.Claim] || isEmptySuccessor(list, i) || hasWholePredecessor(list, i) {
@@ -41,7 +46,7 @@ func Newest(list []volumetasks.Backup) (groups [][]volumetasks.Backup) {
 // isEmptySuccessor is false for an empty claim in a group with data, which must stay whole.
 func isEmptySuccessor(list []volumetasks.Backup, i int) bool {
 	b := list[i]
-	return b.Bytes <= emptyBytes &&
+	return b.Bytes <= emptyBytes && !b.Intended &&
 		slices.ContainsFunc(list[i:], func(old volumetasks.Backup) bool {
 			return old.Claim == b.Claim && old.Volume != b.Volume && old.Bytes > emptyBytes
 		}) &&
@@ -73,7 +78,8 @@ func hasWholePredecessor(list []volumetasks.Backup, i int) bool {
 }
 
 // Splits returns a sentence without its period for each of the groups that returns without claims with which it was saved. Newest does not
-// go back to the whole group by itself, because the application may have stopped to use one of its claims long ago.
+// go back to the whole group by itself, because the application may have stopped to use one of its claims long ago. It also names
+// the provisional backups that are newer than a group.
 func (t Tasks) Splits(list []volumetasks.Backup, groups [][]volumetasks.Backup, fromCluster string) (notes []string) {
 	newest := Newest(list)
 	for _, group := range groups {
@@ -86,6 +92,9 @@ func (t Tasks) Splits(list []volumetasks.Backup, groups [][]volumetasks.Backup, 
 		} else if len(apart) > 0 {
 			notes = append(notes, fmt.Sprintf("%s was saved together with %s, which has a newer backup, so their data may not fit. `%s` gives all the older one",
 				claims, strings.Join(apart, ", "), t.togetherCommand(b, fromCluster)))
+		}
+		if note := t.passedOver(list, b, fromCluster); note != "" {
+			notes = append(notes, note)
 		}
 	}
 	return notes

@@ -16,10 +16,11 @@ import (
 
 // RestoreAll restores the groups of Newest, a few at a time, and returns the failures of all. It sets ID and Together of the options.
 // A claim with data stays as it is unless they have Overwrite, so a repetition does only the rest. done gets a sentence without its period for each result.
+// Each claim is named either there or in the error.
 func (t Tasks) RestoreAll(ctx context.Context, groups [][]volumetasks.Backup, options storagev1.RestoreOptions, done func(summary string)) error {
 	earlier, err := t.list(ctx)
 	if err != nil {
-		return err
+		return unfinished(Claims(slices.Concat(groups...)), err)
 	}
 	parts, restores, groupOf := make([]part, len(groups)), make([]groupRestore, len(groups)), map[string]int{}
 	for i, group := range groups {
@@ -36,6 +37,11 @@ func (t Tasks) RestoreAll(ctx context.Context, groups [][]volumetasks.Backup, op
 		}
 	}
 	err = t.runAll(ctx, "Restoring", parts, done)
+	var open []string
+	for _, g := range restores {
+		open = append(open, slices.DeleteFunc(Claims(g.group), func(claim string) bool { return slices.Contains(g.complete, claim) })...)
+	}
+	err = unfinished(open, err)
 	if ctx.Err() == nil || !options.Overwrite {
 		return withRepetition(ctx, err)
 	}
@@ -51,13 +57,21 @@ func (t Tasks) RestoreAll(ctx context.Context, groups [][]volumetasks.Backup, op
 	return fmt.Errorf("%w; %s", err, advice)
 }
 
+// unfinished puts the claims that have not returned before the causes, which may be nil.
+func unfinished(claims []string, causes error) error {
+	if causes == nil || len(claims) == 0 {
+		return causes
+	}
+	return fmt.Errorf("the restore is not complete for %s:\n%w", strings.Join(claims, ", "), causes)
+}
+
 // groupRestore restores the claims of one group.
 type groupRestore struct {
 	group   []volumetasks.Backup
 	options storagev1.RestoreOptions
 	earlier []storagev1.VolumeTask
-	// taken are the claims of the tasks that have begun.
-	taken []string
+	// taken are the claims of the tasks that have begun, and complete the ones that are known to have their data.
+	taken, complete []string
 }
 
 func (g *groupRestore) spec(t Tasks, i int) storagev1.VolumeTaskSpec {
@@ -82,7 +96,7 @@ func (g *groupRestore) run(ctx context.Context, t Tasks) (summaries []string, _ 
 		}
 		switch {
 		case err == nil:
-			summaries = append(summaries, summary)
+			summaries, g.complete = append(summaries, summary), slices.Clone(g.taken)
 		case !errors.As(err, &refusal):
 			return summaries, err
 		case refusal.claim == b.Claim:
@@ -91,10 +105,18 @@ func (g *groupRestore) run(ctx context.Context, t Tasks) (summaries []string, _ 
 			return summaries, errors.New(unfit([]string{b.Claim}, []string{refusal.claim}, t.togetherCommand(b, g.options.FromCluster)))
 		}
 	}
-	if len(skipped) > 0 {
-		summaries = append(summaries, skippedNote(skipped))
+	if len(skipped) == 0 {
+		return summaries, nil
 	}
-	return summaries, nil
+	// The application may have started since the plan.
+	fresh, err := t.NewVolumes(ctx, slices.DeleteFunc(slices.Clone(g.group), func(b volumetasks.Backup) bool { return !slices.Contains(skipped, b.Claim) }))
+	if err != nil {
+		return summaries, err
+	} else if len(fresh) > 0 {
+		return summaries, t.NewVolumeError(fresh, g.group[0], g.options.FromCluster)
+	}
+	g.complete = append(g.complete, skipped...)
+	return append(summaries, skippedNote(skipped)), nil
 }
 
 func unfit(lost, kept []string, command string) string {

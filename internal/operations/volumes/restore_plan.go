@@ -36,9 +36,11 @@ const (
 	NoFolder    State = "no folder"
 	Unreachable State = "machine not ready"
 	HasData     State = "has data"
+	// NewVolume has data too, but not that of the claim's backups.
+	NewVolume State = "new volume"
 )
 
-func (s State) keepsData() bool { return s == HasData || s == Unreachable }
+func (s State) keepsData() bool { return s == HasData || s == NewVolume || s == Unreachable }
 
 // IsLost reports whether a claim has a volume whose data was seen to be gone.
 func (s State) IsLost() bool { return s == NoMachine || s == NoFolder }
@@ -91,13 +93,16 @@ func (t Tasks) PlanRestore(ctx context.Context, workload client.Reader, wanted S
 		return Restore{}, fmt.Errorf("no claim with a backup matches %s; see: %s", wanted.Pattern, backupsCommand(from))
 	}
 	states, bound, err := t.States(ctx, workload)
+	if err == nil && from.Name == t.Cluster.Name { // the volumes of another cluster always differ
+		err = t.MarkNewVolumes(ctx, list, states)
+	}
 	if err != nil {
 		return Restore{}, err
 	}
-	if wanted.Missing { // a claim gets the data of its own volume, if that has a backup
+	if wanted.Missing { // a claim gets the data of its own volume, if that has a good backup
 		own := map[string]bool{}
 		for _, b := range list {
-			own[b.Claim] = own[b.Claim] || b.Volume == bound[b.Claim]
+			own[b.Claim] = own[b.Claim] || b.Volume == bound[b.Claim] && !b.Provisional
 		}
 		list = slices.DeleteFunc(list, func(b volumetasks.Backup) bool { return own[b.Claim] && b.Volume != bound[b.Claim] })
 	}
@@ -165,7 +170,10 @@ func (t Tasks) planRestore(list []volumetasks.Backup, states map[string]State, w
 	}
 	r.Notes = append(r.Notes, t.Splits(list, r.Groups, wanted.FromCluster)...)
 	for _, b := range slices.Concat(r.Groups...) {
-		if at := slices.IndexFunc(list, func(old volumetasks.Backup) bool { return old.Claim == b.Claim && old.Volume != b.Volume }); at >= 0 {
+		ofOtherVolume := func(old volumetasks.Backup) bool {
+			return old.Claim == b.Claim && old.Volume != b.Volume && !old.Provisional
+		}
+		if at := slices.IndexFunc(list, ofOtherVolume); at >= 0 {
 			r.Notes = append(r.Notes, fmt.Sprintf("%s has had another volume, whose last backup is %.8s (%s)", b.Claim, list[at].ID, volumes.Size(list[at].Bytes)))
 		}
 	}
@@ -182,12 +190,15 @@ func (t Tasks) planGroup(r *Restore, group []volumetasks.Backup, wanted Selectio
 	claims := Claims(group)
 	kept := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return !r.StateOf(claim).keepsData() })
 	lost := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return r.StateOf(claim).keepsData() })
+	fresh := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return r.StateOf(claim) != NewVolume })
 	overwrite := t.togetherCommand(group[0], wanted.FromCluster)
 	switch {
 	case wanted.Overwrite || len(kept) == 0:
 		r.Groups = append(r.Groups, group)
 	case len(lost) > 0:
 		r.Refusals = append(r.Refusals, errors.New(unfit(lost, kept, overwrite)))
+	case len(fresh) > 0:
+		r.Refusals = append(r.Refusals, t.NewVolumeError(fresh, group[0], wanted.FromCluster))
 	case r.StateOf(kept[0]) == Unreachable:
 		r.Refusals = append(r.Refusals, fmt.Errorf("the machine of %s is not ready, and may still have the data. To give that up, run: %s",
 			strings.Join(kept, ", "), overwrite))
@@ -210,7 +221,10 @@ func (t Tasks) AloneWarning(ctx context.Context, spec storagev1.VolumeTaskSpec) 
 	}
 	list, _ := Backups(ctx, t.Client, nil, client.ObjectKey{Namespace: t.Cluster.Namespace, Name: cmp.Or(options.FromCluster, t.Cluster.Name)})
 	machines, _ := t.machines(ctx)
-	at := slices.IndexFunc(list, func(b volumetasks.Backup) bool { return b.Claim == spec.Claim && strings.HasPrefix(b.ID, options.ID) })
+	standard, _ := volumetasks.Default(list, spec.Claim)
+	at := slices.IndexFunc(list, func(b volumetasks.Backup) bool {
+		return b.Claim == spec.Claim && strings.HasPrefix(b.ID, cmp.Or(options.ID, standard.ID))
+	})
 	if at < 0 {
 		return ""
 	}

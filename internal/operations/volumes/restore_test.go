@@ -28,12 +28,12 @@ import (
 var demo = &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
 
 // backups reads words such as a2, the claim a at the hour 2. After that, "-" is an empty volume, "'" an earlier one, and "n" the consistency None.
-// "+b" is a description that names the claim b.
+// "?" is a provisional backup, and "+b" is a description that names the claim b.
 func backups(words string) (list []volumetasks.Backup) {
 	for word := range strings.FieldsSeq(words) {
 		b := volumetasks.Backup{
 			ID: word[:2], Claim: "shop/" + word[:1], Time: time.Unix(int64(word[1]-'0')*3600, 0), Consistency: storagev1.ConsistencyFreeze, Bytes: 1 << 20,
-			Volume: fmt.Sprint(strings.Contains(word, "'")),
+			Volume: fmt.Sprint(strings.Contains(word, "'")), Provisional: strings.Contains(word, "?"),
 		}
 		if strings.Contains(word, "-") {
 			b.Bytes = 4096
@@ -75,6 +75,9 @@ func TestNewest(t *testing.T) {
 		"a3+b a2+b a1+b b1+a": "a1b1",
 		"a2+b a1":             "a2",
 		"b2 a1 b1":            "b2 a1",
+		"a3? a2? a1'":         "a1",
+		"a2? b2? a1' b1":      "a1b1",
+		"a2?":                 "a2",
 	} {
 		if got := names(Newest(backups(list))); got != want {
 			t.Errorf("%s: got %s, want %s", list, got, want)
@@ -111,7 +114,8 @@ type controller struct {
 	mu    sync.Mutex
 	tasks []storagev1.VolumeTask
 	// full are the claims that a task with IfMissing finds to have data.
-	full []string
+	full     []string
+	machines []clusterv1.Machine
 }
 
 func (c *controller) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
@@ -138,6 +142,10 @@ func (c *controller) Delete(context.Context, client.Object, ...client.DeleteOpti
 func (c *controller) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if machines, ok := list.(*clusterv1.MachineList); ok {
+		machines.Items = c.machines
+		return nil
+	}
 	for _, task := range c.tasks {
 		list.(*storagev1.VolumeTaskList).Items = append(list.(*storagev1.VolumeTaskList).Items, advanced(task))
 	}

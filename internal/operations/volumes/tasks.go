@@ -61,11 +61,14 @@ func OnlyCluster(ctx context.Context, reader client.Reader, namespace, advice st
 type Tasks struct {
 	Client  client.Client
 	Cluster *clusterv1.Cluster
-	// Report gets the status of an open task several times a second.
+	// Report gets the status of an open task several times a second. Blocked is true once for each cause for which a restore stands
+	// still; the restore continues.
 	Report func(storagev1.VolumeTaskStatus)
 
 	// interval replaces the time between two reads of a task.
 	interval time.Duration
+	// annotations are for new tasks.
+	annotations map[string]string
 }
 
 // Check refuses a cluster without a machine on which a task could run.
@@ -123,11 +126,19 @@ func (t Tasks) start(ctx context.Context, spec storagev1.VolumeTaskSpec) (*stora
 		return nil, err
 	}
 	task := volumetasks.New(t.Cluster, volumetasks.ByCommand, spec)
+	task.Annotations = maps.Clone(t.annotations)
 	task.GenerateName = fmt.Sprintf("%.45s-%s-", t.Cluster.Name, strings.ToLower(string(spec.Action)))
-	if at := slices.IndexFunc(open, func(other storagev1.VolumeTask) bool {
-		return other.Spec == task.Spec && other.DeletionTimestamp == nil && maps.Equal(other.Labels, task.Labels) && spec.Action != storagev1.Backup
-	}); at >= 0 {
-		return &open[at], nil
+	for i := range open {
+		other := &open[i]
+		alike := other.Spec.Action == spec.Action && other.DeletionTimestamp == nil && maps.Equal(other.Labels, task.Labels)
+		switch withdrawn := volumetasks.IsWithdrawn(other); {
+		case alike && withdrawn && volumetasks.RecordOf(other).Step == volumetasks.Checking: // this is the new request for which it waits
+			if err := t.Client.Delete(ctx, other); client.IgnoreNotFound(err) != nil {
+				return nil, err
+			}
+		case alike && !withdrawn && other.Spec == task.Spec && spec.Action != storagev1.Backup:
+			return other, nil
+		}
 	}
 	return task, t.Client.Create(ctx, task, operations.FieldOwner)
 }
@@ -168,17 +179,27 @@ func (t Tasks) result(ctx context.Context, task *storagev1.VolumeTask) (string, 
 // follow outlasts a restart of the management cluster.
 func (t Tasks) follow(ctx context.Context, task *storagev1.VolumeTask, stuck func() bool) error {
 	wait := operations.Wait{Limit: operations.Forever, Interval: cmp.Or(t.interval, 150*time.Millisecond), Outage: 2 * time.Minute}
+	var still standstill
+	report := func(status storagev1.VolumeTaskStatus) {
+		if status.Step != "" && t.Report != nil {
+			status.Blocked = task.Spec.Action == storagev1.Restore && still.hasNewCause(status, time.Now())
+			t.Report(status)
+		}
+	}
 	return wait.Until(ctx, func(ctx context.Context) (string, error) {
 		current := &storagev1.VolumeTask{}
 		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(task), current); err != nil {
+			if last := task.Status; ctx.Err() == nil && !apierrors.IsNotFound(err) {
+				last.Message = "the task cannot be read: " + operations.ErrorText(err)
+				report(last)
+			}
 			return "", err
 		}
 		*task = *current
 		if volumetasks.Step(task.Status.Step).Ended() || stuck() {
 			return "", nil
-		} else if task.Status.Step != "" && t.Report != nil {
-			t.Report(task.Status)
 		}
+		report(task.Status)
 		return "the task runs", nil
 	})
 }

@@ -40,6 +40,8 @@ type Key struct {
 	AtCreation bool
 	// Field is the field of ClusterSettings that applies without the annotation.
 	Field string
+	// Destroys is true for a request that gives up data, keys or a machine. One from a management backup is withdrawn; see package replay.
+	Destroys bool
 	// WasInPatches is true if earlier versions showed the annotation to the patches of classes.
 	WasInPatches bool
 }

@@ -38,6 +38,10 @@ type Backup struct {
 	Repaired bool `json:"repaired,omitempty"`
 	// With names the claims that were saved together with this one. The descriptions of earlier versions lack it; see FillWith.
 	With []string `json:"with,omitempty"`
+	// Provisional is true if this claim, or one that was saved with it, had a new volume that a user had neither restored nor accepted.
+	// Intended is true if a user had done so for this volume. Earlier versions set neither.
+	Provisional bool `json:"provisional,omitempty"`
+	Intended    bool `json:"intended,omitempty"`
 }
 
 // Metadata has the labels and annotations that users and their tools have given a claim.
@@ -116,14 +120,16 @@ func BackupOf(record Record, volume Volume) Backup {
 }
 
 // Expired returns the IDs to remove from a list, newest first. The rule is that of etcd's snapshots, so an empty successor of a volume
-// displaces none of its backups.
+// displaces none of its backups. A provisional backup displaces only provisional ones, so the last good group stays whole.
 func Expired(list []Backup, verified Backup, retention etcdv1.Retention) []string {
 	asSnapshot := func(b Backup) snapshots.Info {
 		return snapshots.Info{Name: b.ID, Time: b.Time, ClusterUID: types.UID(b.Volume)}
 	}
-	all := make([]snapshots.Info, len(list))
-	for i, backup := range list {
-		all[i] = asSnapshot(backup)
+	var all []snapshots.Info
+	for _, backup := range list {
+		if backup.Provisional || !verified.Provisional {
+			all = append(all, asSnapshot(backup))
+		}
 	}
 	return snapshots.Expired(all, asSnapshot(verified), retention)
 }

@@ -53,6 +53,10 @@ type Run struct {
 	Record    Record
 	Machines  []string
 	Scheduled bool
+	// Accepted is true if a backup has AcceptAnnotation.
+	Accepted bool
+	// Unsettled are the volumes that a Survey compares with the backups of their claims.
+	Unsettled []volumes.Volume
 	// Successors are like the Pods that a task would stop, for Prepare.
 	Successors []*corev1.Pod `json:"-"`
 	// Commands run in the container with this ID.
@@ -103,6 +107,8 @@ type Result struct {
 	Warning string
 	// Usage is by the name of the PersistentVolume.
 	Usage map[string]volumes.Usage
+	// Earlier has the Unsettled whose backups could be read, by their names. The value is zero unless the volume is new.
+	Earlier map[string]volumes.Earlier
 }
 
 // BackupFor returns the backup that a restore gives one of its volumes.

@@ -28,6 +28,8 @@ const (
 	RecordAnnotation = "storage.slipway.dev/progress"
 	// LockAnnotation on a PersistentVolumeClaim begins with the ID of its last VolumeTask. Others wait until that one has ended.
 	LockAnnotation = "storage.slipway.dev/last-task"
+	// WithdrawnAnnotation on a VolumeTask means that it has returned from a management backup or a file, and so may destroy nothing.
+	WithdrawnAnnotation = "storage.slipway.dev/withdrawn"
 	// CreatorLabel on a VolumeTask is "policy" or "command". Such a task is deleted an hour after its end.
 	CreatorLabel = "storage.slipway.dev/created-by"
 	// HoldLabel on a Pod is the ID of the VolumeTask for which it keeps other Pods off its Node.
@@ -192,6 +194,9 @@ func HoldsPods(task *storagev1.VolumeTask) bool {
 		(slices.Contains([]Step{Stopping, Finishing, Switching}, record.Step) || stopped != nil && stopped.Reason == storagev1.PodsHeldReason)
 }
 
+// IsWithdrawn reports whether a task has WithdrawnAnnotation.
+func IsWithdrawn(task *storagev1.VolumeTask) bool { return task.Annotations[WithdrawnAnnotation] != "" }
+
 // IDOf returns a short name of a task, which a move to another management cluster keeps.
 func IDOf(task *storagev1.VolumeTask) string {
 	return fmt.Sprintf("%.5x", sha256.Sum256([]byte(lifecycle.FirstUID(task))))
@@ -215,4 +220,9 @@ func Command(verb, namespace, cluster, claim string) string {
 		command += shell.Command(" -n %s", namespace)
 	}
 	return command
+}
+
+// LoadCommand returns the command that gives the cluster of a task an image.
+func LoadCommand(task *storagev1.VolumeTask, image string) string {
+	return shell.Command("slipway image load %s --cluster %s -n %s", image, task.Spec.ClusterName, task.Namespace)
 }

@@ -27,6 +27,7 @@ var alerting = map[diagnosis.Level][]string{
 		"Machine/a EtcdMemberHealthy False NotHealthy", "Machine/a EtcdPodHealthy False Failed", "Machine/a APIServerPodHealthy False DoesNotExist",
 		"Machine/a SchedulerPodHealthy False Failed", "Machine/a ControllerManagerPodHealthy False Provisioning",
 		"Cluster/demo VolumesAvailable False FolderMissing", "Cluster/demo VolumesAvailable False PodsStopped",
+		"Cluster/demo VolumesAvailable False NewVolume",
 	},
 	diagnosis.Blocked: {
 		"Cluster/demo TopologyReconciled False ReconcileFailed", "Cluster/demo RotatingAuthorities True RotationBlocked",

@@ -53,3 +53,18 @@ func TestClaimsOfDeadHostReturnTogether(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestNewVolumeLeadsToBothDecisions(t *testing.T) {
+	const earlier = `{"earlier":{"backup":"5e0c7a31","saved":"2026-11-26T03:00:00.5Z","together":true}}`
+	for _, other := range []string{"Cluster/demo VolumeBackupsCurrent True VolumesSaved", "Machine/b NodeReady Unknown NodeReadyUnknown"} {
+		v := threeHosts(t, "Cluster/demo VolumesAvailable False NewVolume", other,
+			"Machine/a @"+volumes.NotesAnnotation+` {"claims":{"shop/data":`+earlier+`,"shop/logs":{},"shop/wal":`+earlier+`}}`)
+		why := v.why()
+		got := fmt.Sprint(why.Commands)
+		if why.Ready || strings.Count(got, "volume restore") != 1 || strings.Contains(got, "shop/logs") ||
+			!strings.Contains(got, "{slipway volume restore shop/data --cluster demo --from 5e0c7a31 --overwrite --together lose-data}") ||
+			!strings.Contains(got, "{slipway volume backup shop/wal --cluster demo --accept-new-volume manual}") {
+			t.Errorf("with %s: got %s", other, got)
+		}
+	}
+}

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/starts"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
@@ -153,6 +154,8 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 		return a.forWebhook(cause)
 	case cause.Condition.Reason == storagev1.FolderMissingReason:
 		return forMissingFolders(cause)
+	case cause.Condition.Reason == volumes.NewVolumeReason:
+		return a.forNewVolumes(cause)
 	case cause.Condition.Type == hosts.BundleCondition:
 		return a.forHostMachine(cause)
 	}

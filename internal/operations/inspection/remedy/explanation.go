@@ -114,13 +114,13 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 }
 
 // forWarning offers no step that loses data, because the root cause may explain the finding. Most warnings have their remedy in the message.
-// The restore of missing folders overwrites nothing.
+// The restore of missing folders overwrites nothing, and no other cause explains a new volume.
 func (a Advisor) forWarning(found diagnosis.Finding) []Suggestion {
 	if !found.NeedsAction || found.Level == diagnosis.Warning && found.Kind != hostsv1.HostMachineKind {
 		return nil
 	}
 	steps := a.Suggest(found.Problem)
-	if at := slices.IndexFunc(steps, Suggestion.losesData); at >= 0 && found.Condition.Reason != storagev1.FolderMissingReason {
+	if at := slices.IndexFunc(steps, Suggestion.losesData); at >= 0 && found.Condition.Type != storagev1.VolumesAvailableCondition {
 		steps = withoutIntroduction(steps[:at])
 	}
 	return steps

@@ -5,6 +5,7 @@ package remedy
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"time"
@@ -66,6 +67,37 @@ func forMissingFolders(cause diagnosis.Problem) []Suggestion {
 		run("slipway volume restore --missing --cluster %s%s", cause.GetName(), namespace))
 }
 
+// forNewVolumes offers both ways, because only the user knows whether the application should have started without its data.
+func (a Advisor) forNewVolumes(cause diagnosis.Problem) []Suggestion {
+	namespace, cluster := cause.GetNamespace(), cause.GetName()
+	restores := []Suggestion{advice("if the application has started before its restore, bring the data back; its writes to the new volume are lost:")}
+	accepts := []Suggestion{advice("if the new volume is intended, make its backups the default of restores:")}
+	groups := map[string]bool{}
+	for i := range a.Tree.Machines {
+		notes := volumes.NotesOf(&a.Tree.Machines[i]).Claims
+		for _, claim := range slices.Sorted(maps.Keys(notes)) {
+			if !notes[claim].IsNew() || len(accepts) > maxOffered {
+				continue
+			}
+			accepts = append(accepts, Suggestion{Text: volumetasks.AcceptCommand(namespace, cluster, claim), Command: true})
+			earlier := notes[claim].Earlier
+			command := volumetasks.Command("restore", namespace, cluster, claim) + shell.Command(" --from %s --overwrite", earlier.Backup)
+			if earlier.Together {
+				group := fmt.Sprint(path.Dir(claim), earlier.Saved.UnixNano())
+				if groups[group] {
+					continue
+				}
+				groups[group], command = true, command+" --together"
+			}
+			restores = append(restores, Suggestion{Text: command, Command: true})
+		}
+	}
+	if len(accepts) == 1 { // the Machines were not read
+		return []Suggestion{advice("see the commands with:"), run("slipway why cluster/%s%s", cluster, operations.NamespaceFlag(namespace))}
+	}
+	return append(restores, accepts...)
+}
+
 // maxOffered limits the commands for the claims of one Machine.
 const maxOffered = 5
 
@@ -99,7 +131,7 @@ func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Sugg
 		return steps
 	}
 	var offers []Suggestion
-	notes := volumes.NotesOf(machine).Claims
+	notes := goodBackups(machine)
 	for _, group := range savedTogether(machine) {
 		first, flag := group[0].Claim, ""
 		if len(group) > 1 {
@@ -117,9 +149,20 @@ func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Sugg
 	return append(steps, offers...)
 }
 
+// goodBackups returns the notes of a Machine, with the last good backup in the place of a new volume's own.
+func goodBackups(machine *clusterv1.Machine) map[string]volumes.Note {
+	notes := volumes.NotesOf(machine).Claims
+	for claim, note := range notes {
+		if note.Earlier.Backup != "" {
+			notes[claim] = volumes.Note{Backup: note.Earlier.Backup, Saved: note.Earlier.Saved}
+		}
+	}
+	return notes
+}
+
 // savedTogether groups the volumes with backups. One task gives all of its claims one time, to the millisecond.
 func savedTogether(machine *clusterv1.Machine) (groups [][]volumes.Volume) {
-	notes := volumes.NotesOf(machine).Claims
+	notes := goodBackups(machine)
 	for _, volume := range volumes.Guarded(machine) {
 		if !volume.InUse() || notes[volume.Claim].Backup == "" {
 			continue

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/safety/replay"
 )
 
 // Export moves the selection from the source into a file. write must have stored the objects safely when it returns; only then are they
@@ -154,6 +155,7 @@ func (m *mover) importAll(ctx context.Context, objects []*object) error {
 		}
 	}
 	fresh := where(healthy(m.jobs), func(j *job) bool { return j.state != Moved })
+	m.withdrawRequests(fresh)
 	if err := m.refuseOutdated(ctx, fresh); err != nil {
 		return err
 	}
@@ -167,6 +169,20 @@ func (m *mover) importAll(ctx context.Context, objects []*object) error {
 		}
 	}
 	return m.copyExtras(ctx)
+}
+
+// withdrawRequests changes the objects before any is created. The file of a move has the only copy of a cluster, so its consents are
+// current. But it can be imported much later, or twice, so no file overwrites the data of a volume.
+func (m *mover) withdrawRequests(jobs []*job) {
+	for _, j := range jobs {
+		withdraw := replay.WithdrawTask
+		if isBackup := markOf(j.root).Attempt == ""; isBackup || m.Force {
+			withdraw = replay.Withdraw
+		}
+		for _, o := range j.members {
+			j.withdrawn = append(j.withdrawn, withdraw(o)...)
+		}
+	}
 }
 
 func (m *mover) arrive(ctx context.Context, jobs []*job) error {

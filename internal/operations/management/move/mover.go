@@ -51,6 +51,8 @@ type job struct {
 	asked   map[*object]bool
 	state   State
 	problem error
+	// withdrawn describes the requests that an import has not taken along.
+	withdrawn []string
 }
 
 func newMover(ctx context.Context, options Options) (*mover, error) {

@@ -62,6 +62,8 @@ type Report struct {
 	Shared []Ref
 	// Left stay in the source only: unrelated objects in the selected namespaces, and referenced objects of other kinds.
 	Left []Ref
+	// Withdrawn describes the requests in a file that would have destroyed something.
+	Withdrawn []string
 }
 
 func (m *mover) report() Report {
@@ -77,6 +79,7 @@ func (m *mover) report() Report {
 			delete(left, refTo(o))
 		}
 		if j.state == Moved || j.state == Movable {
+			report.Withdrawn = append(report.Withdrawn, j.withdrawn...)
 			for _, o := range j.shared {
 				shared[refTo(o)] = true
 			}

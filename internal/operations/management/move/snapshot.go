@@ -26,10 +26,15 @@ func Snapshot(ctx context.Context, source client.Client) (objects []*unstructure
 	jobs := m.addJobs(func(*object) bool { return true })
 	m.extras = m.source.extras(Selection{})
 	for _, j := range jobs {
-		annotate(j.root, clusterv1.MoveAnnotation, mark{Phase: copying, To: fileID, Paused: is(j.root, clusterKind) || wasPaused(j.root)}.String())
+		annotate(j.root, clusterv1.MoveAnnotation, backupMark(j.root).String())
 	}
 	err = m.save(jobs, func(saved []*object) error { objects = saved; return nil })
 	return objects, err
+}
+
+// backupMark has no Attempt, because no process has paused the root. That distinguishes a backup from the file of a move.
+func backupMark(root *object) mark {
+	return mark{Phase: copying, To: fileID, Paused: is(root, clusterKind) || wasPaused(root)}
 }
 
 // oneRevision lists all kinds as they were at its first list. The controllers keep running, so a later list could have a Machine's

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/safety/replay"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -24,8 +25,13 @@ import (
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// PauseChanged pauses the clusters whose machines have changed since the backup, and describes them. Call it before the controllers start.
+// PauseChanged withdraws the requests that destroy something, pauses the clusters whose machines have changed since the backup, and
+// describes both. Call it before the controllers start.
 func PauseChanged(ctx context.Context, planner changes.Planner, engine containers.Options) (string, error) {
+	withdrawn, err := withdrawRequests(ctx, planner.Client)
+	if err != nil {
+		return "", err
+	}
 	differences, err := compare(ctx, planner, engine)
 	if err != nil {
 		return "", fmt.Errorf("compare clusters with the restored backup: %w", err)
@@ -33,6 +39,9 @@ func PauseChanged(ctx context.Context, planner changes.Planner, engine container
 	detail := "no changes since the backup"
 	if len(differences) > 0 {
 		detail = fmt.Sprintf("paused %s that changed since the backup", phrase.Plural(len(differences), "cluster"))
+	}
+	if len(withdrawn) > 0 {
+		detail += "; " + replay.Report(withdrawn)
 	}
 	for _, d := range differences {
 		cluster := &clusterv1.Cluster{}
@@ -83,6 +92,9 @@ func compare(ctx context.Context, planner changes.Planner, engine containers.Opt
 	}
 	if err == nil {
 		differences, err = addHostCare(ctx, planner.Client, differences)
+	}
+	if err == nil {
+		differences, err = addEtcdRestores(ctx, planner.Client, differences)
 	}
 	if err != nil {
 		return nil, err

@@ -23,6 +23,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
@@ -44,7 +45,7 @@ func newObject(apiVersion, kind, namespace, name string, labels map[string]strin
 func newStore(t *testing.T, objects ...*unstructured.Unstructured) *apistore.Store {
 	t.Helper()
 	known := runtime.NewScheme()
-	if err := errors.Join(corev1.AddToScheme(known), helmv1.AddToScheme(known),
+	if err := errors.Join(corev1.AddToScheme(known), helmv1.AddToScheme(known), storagev1.AddToScheme(known),
 		clusterv1.AddToScheme(known), infrav1.AddToScheme(known), hostsv1.AddToScheme(known)); err != nil {
 		t.Fatal(err)
 	}

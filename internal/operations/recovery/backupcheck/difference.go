@@ -27,6 +27,8 @@ type Difference struct {
 	changedReleases []string
 	// hostCare describes the reboots and the maintenance that were unfinished in the backup.
 	hostCare []string
+	// restoresEtcd is true if a restore of etcd was unfinished in the backup.
+	restoresEtcd bool
 	// moved is true if the cluster has left this management cluster after the backup.
 	moved bool
 	// problem explains why the comparison failed.
@@ -66,6 +68,9 @@ func (d Difference) String() string {
 	}
 	if len(d.changedReleases) > 0 {
 		parts = append(parts, d.releasesText())
+	}
+	if d.restoresEtcd {
+		parts = append(parts, "a restore of etcd was unfinished in the backup, and would continue (if it has ended, restore a later backup)")
 	}
 	parts = append(parts, d.hostCare...)
 	if len(parts) == 0 {

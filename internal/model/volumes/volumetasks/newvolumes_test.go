@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetasks
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+)
+
+// history is the store of the claims shop/data and shop/wal, which are saved together, and whose retention keeps two backups.
+type history struct {
+	list  []Backup
+	hours int
+	// restored is the name of a volume that has got a backup.
+	restored string
+}
+
+func (h *history) save(data, wal string, accepted bool) {
+	h.hours++
+	record := Record{Saved: time.Unix(int64(h.hours)*3600, 0)}
+	for _, pair := range [][2]string{{"data", data}, {"wal", wal}} {
+		v := Volume{Backup: fmt.Sprint(pair[0], h.hours), Bytes: 40 << 20} // an empty database is not small
+		v.Old.Name, v.Old.Spec.ClaimRef = pair[1], &corev1.ObjectReference{Namespace: "shop", Name: pair[0]}
+		if pair[1] == h.restored {
+			v.Old.Annotations = map[string]string{volumes.RestoredAnnotation: "1"}
+		}
+		record.Volumes = append(record.Volumes, v)
+	}
+	for _, saved := range BackupsOf(record, h.list, accepted) {
+		h.list = slices.Insert(h.list, 0, saved)
+		own := slices.DeleteFunc(slices.Clone(h.list), func(b Backup) bool { return b.Claim != saved.Claim })
+		expired := Expired(own, saved, etcdv1.Retention{Newest: 2})
+		h.list = slices.DeleteFunc(h.list, func(b Backup) bool { return slices.Contains(expired, b.ID) })
+	}
+}
+
+func (h *history) expect(t *testing.T, want string) {
+	t.Helper()
+	data, _ := Default(h.list, "shop/data")
+	wal, _ := Default(h.list, "shop/wal")
+	_, isNew := LastGood(h.list, volumes.Volume{Name: "second", Claim: "shop/data", Restored: h.restored == "second"})
+	if got := fmt.Sprintf("%s %s of %d, new: %t", data.ID, wal.ID, len(h.list), isNew); got != want || IsDoubtful(h.list, data) {
+		t.Errorf("got %s, want %s; doubtful: %t", got, want, IsDoubtful(h.list, data))
+	}
+}
+
+func TestNewVolumeDisplacesNoGoodBackup(t *testing.T) {
+	for _, decision := range []string{"accept", "restore"} {
+		h := &history{}
+		h.save("first", "log", false)
+		for range 5 {
+			h.save("second", "log", false)
+		}
+		h.expect(t, "data1 wal1 of 6, new: true")
+		if decision == "restore" {
+			h.restored = "second"
+			h.expect(t, "data1 wal1 of 6, new: false")
+		}
+		h.save("second", "log", decision == "accept")
+		h.expect(t, "data7 wal7 of 5, new: false")
+		for range 3 { // the decision outlasts its backup
+			h.save("second", "log", false)
+		}
+		h.expect(t, "data10 wal10 of 5, new: false")
+		if h.save("third", "log", false); !h.list[0].Provisional {
+			t.Errorf("the decision to %s also covers a later volume", decision)
+		}
+	}
+}
+
+func TestBackupsOfEarlierVersionsRaiseNoFinding(t *testing.T) {
+	list := []Backup{{ID: "2", Claim: "shop/data", Volume: "second"}, {ID: "1", Claim: "shop/data", Volume: "first"}}
+	if _, isNew := LastGood(list, volumes.Volume{Name: "second", Claim: "shop/data"}); isNew || !IsDoubtful(list, list[0]) {
+		t.Errorf("new: %t, doubtful: %t", isNew, IsDoubtful(list, list[0]))
+	}
+}
