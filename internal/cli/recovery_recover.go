@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,7 +30,9 @@ const restoreHelp = `
 
 The command shows the steps and the losses, and asks before anything stops. The controllers do the work, also
 if it is interrupted; run it again to follow them, and to restore the volumes. For providers other than Docker
-and hosts, it prints steps that you must run on the machines yourself.`
+and hosts, it prints steps that you must run on the machines yourself.
+
+The end names each claim of the plan. The exit code is 1 if one has not got its data back.`
 
 type recoverFlags struct {
 	target             targetFlags
@@ -132,10 +135,12 @@ func (t *tool) followRestore(ctx context.Context, m *managementCluster, cluster 
 		steps: func(tree clustertree.Tree) []diagnosis.Step { return recovery.Steps(tree, record.ID) },
 	}, p)
 	// The volumes do not need all Machines.
-	if record.Volumes != nil && ctx.Err() == nil {
+	var missing []string
+	if (record.Volumes != nil || record.Before != nil) && ctx.Err() == nil {
 		tasks := volumeops.Tasks{Client: m.client, Cluster: cluster, Report: p.showTask}
 		connect := func(ctx context.Context) (client.Reader, error) { return t.workloadReader(ctx, m, cluster) }
-		failure := recovery.RestoreVolumes(ctx, tasks, connect, func(summary string) { p.println("%s.", summary) })
+		var failure error
+		missing, failure = recovery.RestoreVolumes(ctx, tasks, connect, func(summary string) { p.println("%s.", summary) })
 		if err = errors.Join(err, failure); failure != nil {
 			p.failTask()
 		}
@@ -149,7 +154,11 @@ func (t *tool) followRestore(ctx context.Context, m *managementCluster, cluster 
 	} else if err != nil {
 		return err
 	}
-	p.println("Cluster %s is restored after %s.", key, phrase.Duration(t.now().Sub(began)))
+	restored := fmt.Sprintf("Cluster %s is restored after %s", key, phrase.Duration(t.now().Sub(began)))
+	if len(missing) > 0 {
+		return fmt.Errorf("%s, but without the data of %s; the lines above have the next steps", restored, strings.Join(missing, ", "))
+	}
+	p.println("%s.", restored)
 	return nil
 }
 

@@ -64,7 +64,7 @@ func begin(s state, proposal restore.Proposal, request string) plan.Decision {
 	if s.last != nil {
 		record.ID = max(record.ID, s.last.ID+1)
 	}
-	record.Volumes = pendingVolumes(s, record)
+	record.Volumes, record.Before = pendingVolumes(s, record), claimsBefore(s, proposal)
 	if s.running != nil { // the machines that it has deleted may still return
 		deleted := slices.DeleteFunc(slices.Clone(s.running.Lost), func(name string) bool { return s.machine(name) != nil })
 		record.Lost = slices.Concat(record.Lost, deleted)

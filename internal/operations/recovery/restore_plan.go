@@ -143,7 +143,7 @@ func (p Plan) Consequences(now time.Time) []string {
 	lines := []string{"The data comes from the surviving member with the highest revision. Recent writes may be lost."}
 	switch source := p.Snapshot; {
 	case len(p.Disks) > 0:
-		lines = []string{"Later writes are lost. A volume returns if the restored etcd has its claim; the end names each claim that is lost."}
+		lines = []string{"Later writes are lost. A volume returns unless its claim had been deleted; the end names each claim."}
 	case source != nil:
 		lines = []string{
 			fmt.Sprintf("The data comes from snapshot %s of %s, %s ago.",

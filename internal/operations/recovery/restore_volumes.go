@@ -48,55 +48,64 @@ func onlyClaims(groups [][]volumetasks.Backup, wanted func(claim string) bool) (
 }
 
 // RestoreVolumes brings back the claims whose disks a finished restore of etcd has given up, and does nothing before its end. It overwrites
-// no data, so it can be repeated. report gets a sentence without its period for each result.
-func RestoreVolumes(ctx context.Context, tasks volumeops.Tasks, connect Connect, report func(string)) error {
+// no data, so it can be repeated. report gets a sentence without its period for each result, and these name each claim of the plan.
+// The missing claims are without their data, and a repetition would not change that.
+func RestoreVolumes(ctx context.Context, tasks volumeops.Tasks, connect Connect, report func(string)) (missing []string, _ error) {
 	cluster := &clusterv1.Cluster{}
 	if err := tasks.Client.Get(ctx, client.ObjectKeyFromObject(tasks.Cluster), cluster); err != nil {
-		return err
+		return nil, err
 	}
 	record, _ := restore.RecordOf(cluster)
-	if record == nil || record.Step != restore.Done || record.Volumes == nil || len(record.Volumes.Claims) == 0 {
-		return nil
-	}
-	list, _, err := volumeBackups(ctx, tasks.Client, cluster)
-	if err != nil {
-		return err
+	if record == nil || record.Step != restore.Done || record.Volumes == nil && record.Before == nil {
+		return nil, nil
 	}
 	tasks.Cluster = cluster
-	claims := record.Volumes.Claims
-	if states := readStates(ctx, tasks, connect); states != nil { // the user may have deleted some since
-		claims = slices.DeleteFunc(claims, func(claim string) bool { return states[claim] == "" })
+	list, _, err := volumeBackups(ctx, tasks.Client, cluster)
+	if err != nil && record.Volumes != nil && (len(record.Volumes.Claims) > 0 || record.Before != nil && len(record.Before.Lost) > 0) {
+		return nil, err
+	} else if err != nil && (record.Volumes != nil || len(record.Before.Lost)+len(record.Before.Moved) > 0) {
+		report("The backups of the volumes are unknown: " + operations.ErrorText(err))
 	}
-	groups := onlyClaims(volumeops.Newest(list), func(claim string) bool { return slices.Contains(claims, claim) })
-	saved := volumeops.Claims(slices.Concat(groups...))
+	claims := sortClaims(record, list, readStates(ctx, tasks, connect, list))
+	groups := onlyClaims(volumeops.Newest(list), func(claim string) bool { return slices.Contains(claims[returns], claim) })
+	var failure error
 	if len(groups) > 0 {
-		err = tasks.RestoreAll(ctx, groups, storagev1.RestoreOptions{IfMissing: true}, report)
+		failure = tasks.RestoreAll(ctx, groups, storagev1.RestoreOptions{IfMissing: true}, report)
 	}
-	// By now the controllers have had time to look for the folders on the new Machines.
-	if unsaved := slices.DeleteFunc(claims, func(claim string) bool { return slices.Contains(saved, claim) }); len(unsaved) > 0 {
-		for _, note := range unsavedNotes(cluster, unsaved, readStates(ctx, tasks, connect)) {
-			report(note)
-		}
+	notes := claims.notes(tasks, list)
+	if len(claims[unsaved]) > 0 { // by now the controllers have had time to look for the folders on the new Machines
+		notes = append(notes, unsavedNotes(cluster, claims[unsaved], readStates(ctx, tasks, connect, list))...)
 	}
-	if err != nil {
-		return err
+	missing = claims.missing()
+	if record.Volumes != nil && record.Volumes.More > 0 {
+		more := fmt.Sprint(record.Volumes.More, " more claims")
+		notes, missing = append(notes, more+" have lost their disks. Restore them with: "+missingCommand(cluster)), append(missing, more)
 	}
-	if more := record.Volumes.More; more > 0 {
-		report(fmt.Sprintf("%d more claims have lost their disks. Restore them with: %s", more,
-			shell.Command("slipway volume restore --missing --cluster %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))))
+	for _, note := range notes {
+		report(note)
 	}
-	return checkPods(ctx, tasks.Client, cluster, saved)
+	if failure != nil {
+		return missing, failure
+	}
+	return missing, checkPods(ctx, tasks.Client, cluster, claims[returns])
+}
+
+func missingCommand(cluster *clusterv1.Cluster) string {
+	return shell.Command("slipway volume restore --missing --cluster %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))
 }
 
 // Connect returns a reader of the workload cluster, which works until the context ends.
 type Connect func(context.Context) (client.Reader, error)
 
 // readStates returns nil if this machine cannot read the claims, which the tasks do not need.
-func readStates(ctx context.Context, tasks volumeops.Tasks, connect Connect) (states map[string]volumeops.State) {
+func readStates(ctx context.Context, tasks volumeops.Tasks, connect Connect, list []volumetasks.Backup) (states map[string]volumeops.State) {
 	ctx, disconnect := context.WithTimeout(ctx, 30*time.Second)
 	defer disconnect()
 	if workload, err := connect(ctx); err == nil {
 		states, _, _ = tasks.States(ctx, workload)
+	}
+	if tasks.MarkNewVolumes(ctx, list, states) != nil {
+		return nil
 	}
 	return states
 }
@@ -150,11 +159,11 @@ func Finish(ctx context.Context, c client.Client, key client.ObjectKey, id int64
 			return err
 		}
 		record, _ := restore.RecordOf(cluster)
-		if record == nil || record.ID != id || record.Step != restore.Done || record.Volumes == nil {
+		if record == nil || record.ID != id || record.Step != restore.Done || record.Volumes == nil && record.Before == nil {
 			return nil
 		}
 		before := cluster.DeepCopy()
-		record.Volumes = nil
+		record.Volumes, record.Before = nil, nil
 		cluster.Annotations[clusterv1.EtcdRestoreAnnotation] = restore.Encode(record)
 		return c.Patch(ctx, cluster, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), operations.FieldOwner)
 	})

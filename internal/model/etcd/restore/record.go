@@ -122,6 +122,16 @@ type Record struct {
 	Since   time.Time `json:"since"`
 	// Volumes is set from the loss of Disks until a command has restored their backups.
 	Volumes *Volumes `json:"volumes,omitempty"`
+	// Before is set until a command has reported on these claims.
+	Before *Claims `json:"before,omitempty"`
+}
+
+// Claims are the ones that the Machines had when a restore began. The restored data may have others.
+type Claims struct {
+	// Lost were on Machines that the restore deletes, and Kept on the others. Moved are the Kept whose folders are newer than the snapshot.
+	Lost  []string `json:"lost,omitempty"`
+	Kept  []string `json:"kept,omitempty"`
+	Moved []string `json:"moved,omitempty"`
 }
 
 // Volumes is the part of a restore that follows the step Done.
