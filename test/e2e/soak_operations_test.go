@@ -170,11 +170,10 @@ func (s *soak) replaceHost(host *testhosts.Host) {
 		s.client.giveUp(time.Time{}, time.Now())
 		s.mustShell("slipway volume discard --yes " + machine)
 	}
-	began := time.Now()
 	s.mustShell("kubectl delete machine --timeout=8m " + machine)
 	s.waitForCluster(s.w.key, 3, workers)
 	if hasDatabase {
-		s.awaitBackupAfter(began) // the policy saves the new volume at once, and may stop db-0 for that
+		s.acceptNewVolume()
 	}
 	s.powerOn(host)
 	s.mustKubectl("", "wait", "host/"+host.Name, "--for=condition=Reachable", "--timeout=3m")

@@ -29,23 +29,24 @@ func (s *soak) backUp() volumetasks.Backup {
 	return list[0]
 }
 
-// awaitBackupAfter waits for the success of a task that began after a time.
-func (s *soak) awaitBackupAfter(began time.Time) {
-	s.poll(taskTimeout, "the policy has saved the database", func() string {
-		tasks := &storagev1.VolumeTaskList{}
-		s.must(s.api.List(s.t.Context(), tasks))
-		problem := "no task has begun"
-		for _, task := range tasks.Items {
-			if !task.CreationTimestamp.After(began) {
-				continue
-			}
-			if volumetasks.Step(task.Status.Step) == volumetasks.Succeeded {
-				return ""
-			}
-			problem = describeTask(&task)
+// acceptNewVolume follows why after a discard. Until then, the policy's backups of the empty database must not displace the good one.
+func (s *soak) acceptNewVolume() {
+	accept := volumetasks.AcceptCommand(s.w.key.Namespace, s.w.key.Name, "default/"+shopClaim)
+	newest := func() volumetasks.Backup {
+		var list []volumetasks.Backup
+		s.must(json.Unmarshal([]byte(s.mustShell("slipway volume backups prod -o json")), &list))
+		return list[slices.IndexFunc(list, func(b volumetasks.Backup) bool { return b.Claim == "default/"+shopClaim })]
+	}
+	s.poll(taskTimeout, "why names the new volume, and the policy has saved it as provisional", func() string {
+		if why := s.slipway("why", "cluster/prod"); !strings.Contains(why.stdout, accept) || !newest().Provisional {
+			return why.String()
 		}
-		return problem
+		return ""
 	})
+	logf(s.t, "%s", s.mustShell(accept))
+	if saved := newest(); saved.Provisional || !saved.Intended {
+		s.t.Errorf("the backup of the accepted volume is %+v", saved)
+	}
 }
 
 // undisturbed expects that an action leaves the Pods of the application and their containers as they are, and nothing else behind.

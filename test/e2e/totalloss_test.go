@@ -27,6 +27,7 @@ import (
 )
 
 // ledger marks each start on an empty volume. The claims of cache and old are for a volume without a backup, and a backup without a volume.
+// That of young is newer than the snapshot.
 const ledger = `
 apiVersion: apps/v1
 kind: StatefulSet
@@ -83,7 +84,7 @@ func newTotalLoss(t *testing.T, edit func(*clusterFile), controlPlanes int, host
 	l.must(os.WriteFile(filepath.Join(l.safe, store.Marker), nil, 0o600))
 	l.mustKubectl(fmt.Sprintf(snapshotPolicy, recipient, fmt.Sprintf("{folder: %q}", l.safe)), "apply", "-f", "-")
 	l.applyVolumePolicy(fmt.Sprintf(`moveWithRollouts: true, allowOutage: true, backups: {store: {folder: %q},
-  claims: [{match: default/cache, skip: true}, {match: default/old}, {match: "*/*", consistency: Stop}]}`, l.safe))
+  claims: [{match: default/cache, skip: true}, {match: default/old}, {match: default/young}, {match: "*/*", consistency: Stop}]}`, l.safe))
 	l.mustKubectl("", "wait", "--for=create", "secret/"+volumetasks.KeyName("prod"), "--timeout=2m")
 	return l
 }
@@ -180,7 +181,7 @@ func TestTotalLossSameAddresses(t *testing.T) {
 	l.write("3")
 	got := l.slipway(command...)
 	logf(t, "%s", got)
-	expectParts(t, got.String(), "exit code 0", "Lost without a backup: default/cache.", "is restored after")
+	expectParts(t, got.String(), "exit code 1", "Lost without a backup: default/cache.", "is restored after", "but without the data of default/cache;")
 	l.expectRows("empty 1 2 3")
 	l.expectRefusal(l.slipway(command...), "its API answers")
 	if last := l.restoreRecord(); last.ID != first.ID {
@@ -207,8 +208,9 @@ func TestTotalLossOtherAddresses(t *testing.T) {
 	l.install(ledger+fmt.Sprintf(podWithClaim, "old"), "default/wal-db-0", "default/old")
 	l.write("1")
 	l.w.mustKubectl(t, "", "delete", "pod/old", "pvc/old")
-	l.w.volume(t, "backup", "data-db-0")
 	l.mustSlipway("snapshot", "create", "prod")
+	l.install(fmt.Sprintf(podWithClaim, "young"), "default/young")
+	l.w.volume(t, "backup", "data-db-0")
 
 	l.loseManagement()
 	for _, host := range old {
@@ -225,9 +227,12 @@ func TestTotalLossOtherAddresses(t *testing.T) {
 	logf(t, "the page took %.0f s", time.Since(began).Seconds())
 
 	l.expectRows("empty 1")
-	if claims := l.w.kubectl("", "get", "pvc", "-o=jsonpath={.items[*].metadata.name}").stdout; claims != "data-db-0 wal-db-0" {
-		t.Errorf("the cluster has the claims %q; a deleted one must not return", claims)
+	if claims := l.w.kubectl("", "get", "pvc", "-o=jsonpath={.items[*].metadata.name}").stdout; claims != "data-db-0 wal-db-0 young" {
+		t.Errorf("the cluster has the claims %q; a deleted one must not return, and one that is newer than the snapshot must", claims)
 	}
+	end, err := os.ReadFile(filepath.Join(l.folder, "recover.log"))
+	l.must(err)
+	expectParts(t, string(end), "Restored default/young", "has no such claim: default/old.")
 	if built, err := bundles.List(cache); len(built) != 1 {
 		t.Errorf("the new cache has the bundles %v (%v); want one", built, err)
 	}

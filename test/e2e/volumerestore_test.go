@@ -69,6 +69,7 @@ func TestVolumeRestores(t *testing.T) {
 		expectParts(t, l.volume(t, "prune"), "shop/data", "shop/log", "kept")
 	})
 	m.stage("namespace", l.testNamespace)
+	m.stage("early start", l.testEarlyStart)
 	m.step("folders", l.testFolders)
 	m.stage("one claim", l.testOneClaim)
 	m.mustSlipway("delete", "cluster", "demo", "--wait=5m")
@@ -116,6 +117,34 @@ func (l journal) testNamespace(t *testing.T) {
 	m.mustSlipway("apply", "-f", l.proxy, "--yes", "--wait=4m")
 	l.expect(t, "saved saved")
 	expectParts(t, l.volume(t, "restore", "shop/*", "--yes"), "Skipped shop/data", "shop/log", "the data is there")
+}
+
+// testEarlyStart installs the application before its restore, and then follows why.
+func (l journal) testEarlyStart(t *testing.T) {
+	m := l.management
+	m.mustKubectl("", "delete", "helmchartproxy", "journal", "--timeout=2m")
+	l.mustKubectl(t, "", "delete", "namespace", "shop", "--timeout=3m")
+	m.mustSlipway("apply", "-f", l.proxy, "--yes")
+	l.write(t, "empty")
+	var remedy string
+	eventually(t, reportTimeout, "why names the new volumes", func() string {
+		got := m.slipway("why", "cluster/demo")
+		remedy = regexp.MustCompile(`volume restore shop/\w+ .*--together`).FindString(got.stdout)
+		if remedy == "" || !strings.Contains(got.stdout, "--accept-new-volume") {
+			return got.String()
+		}
+		return ""
+	})
+	expectParts(t, l.volume(t, "backup", "shop/data"), "provisional")
+	m.expectRefusal(m.slipway("volume", "restore", "shop/*", "--yes"), "is new", "--overwrite")
+	logf(t, "%s", m.mustSlipway(strings.Fields(remedy)...))
+	l.expect(t, "saved saved")
+	eventually(t, reportTimeout, "the finding ends", func() string {
+		if got := m.slipway("why", "cluster/demo"); strings.Contains(got.stdout, "new volume") {
+			return got.String()
+		}
+		return ""
+	})
 }
 
 func (l journal) testFolders(t *testing.T) {
