@@ -253,6 +253,8 @@ bench-encryption: RUN = TestEncryptionSpeed
 bench-encryption: e2e ## measure the encrypted Pod network against a WireGuard link made by hand
 bench-freeze: RUN = TestFreezeSpeed
 bench-freeze: e2e ## measure the pause of PostgreSQL in a frozen backup
+bench-extract: binaries ## measure the return of one namespace from a large etcd snapshot
+	SLIPWAY_TEST_LONG=1 $(MAKE) test WITH=servers PACKAGES='./internal/operations/recovery/extract -run TestExtractSpeed -count=1 -v'
 bench-page: build $(WEB) ## measure the page with N clusters
 	@$(IN_BROWSER) test/bench.ts $(or $(N),1000)
 

@@ -21,7 +21,7 @@ import (
 
 func (t *tool) snapshotCommand() *cobra.Command {
 	return commandGroup("snapshot", "Back up and restore a cluster's etcd", "  slipway snapshot create demo\n  slipway snapshot list demo",
-		t.snapshotCreateCommand(), t.snapshotListCommand(), t.snapshotVerifyCommand(), t.snapshotRestoreCommand())
+		t.snapshotCreateCommand(), t.snapshotListCommand(), t.snapshotVerifyCommand(), t.snapshotRestoreCommand(), t.snapshotExtractCommand())
 }
 
 func (t *tool) snapshotCreateCommand() *cobra.Command {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -156,15 +157,19 @@ func (t *tool) planVolumeRestore(
 
 // workloadReader stays connected until the context ends.
 func (t *tool) workloadReader(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster) (client.Reader, error) {
-	kubeconfig, err := operations.ReadKubeconfig(ctx, m.client, cluster)
-	if err != nil {
-		return nil, err
-	}
-	config, err := t.wiring.WorkloadConfig(t.newPlanner(m, planFlags{}).Route(ctx, client.ObjectKeyFromObject(cluster), kubeconfig))
+	config, err := t.workloadConfig(ctx, m, cluster)
 	if err != nil {
 		return nil, err
 	}
 	return client.New(config, client.Options{})
+}
+
+func (t *tool) workloadConfig(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster) (*rest.Config, error) {
+	kubeconfig, err := operations.ReadKubeconfig(ctx, m.client, cluster)
+	if err != nil {
+		return nil, err
+	}
+	return t.wiring.WorkloadConfig(t.newPlanner(m, planFlags{}).Route(ctx, client.ObjectKeyFromObject(cluster), kubeconfig))
 }
 
 func (t *tool) printVolumeRestore(restore volumeops.Restore) (err error) {

@@ -39,7 +39,7 @@ const adminToken = "secret-token"
 type Bare struct {
 	binaries, dir, etcdURL string
 	port                   int
-	apis                   []string
+	apis, flags            []string
 	// processes are by the name of their program.
 	processes map[string]*exec.Cmd
 }
@@ -108,11 +108,22 @@ func (s *Bare) run(t testing.TB, name string, arguments ...string) {
 // Launch is Restart for a server that may never become ready.
 func (s *Bare) Launch(t testing.TB) {
 	t.Helper()
-	s.run(t, "kube-apiserver", "--etcd-servers", s.etcdURL, "--bind-address", "127.0.0.1", "--secure-port", fmt.Sprint(s.port),
+	s.run(t, "kube-apiserver", append([]string{"--etcd-servers", s.etcdURL, "--bind-address", "127.0.0.1", "--secure-port", fmt.Sprint(s.port),
 		"--cert-dir", s.path("certificates"), "--token-auth-file", s.path("tokens.csv"), "--authorization-mode", "RBAC",
 		"--service-cluster-ip-range", "10.0.0.0/24", "--service-account-issuer", "https://test", "--runtime-config", strings.Join(s.apis, ","),
-		"--service-account-key-file", s.path("sa.key"), "--service-account-signing-key-file", s.path("sa.key"))
+		"--service-account-key-file", s.path("sa.key"), "--service-account-signing-key-file", s.path("sa.key")}, s.flags...)...)
 }
+
+// RestartWith starts the server again with further flags.
+func (s *Bare) RestartWith(t testing.TB, flags ...string) {
+	t.Helper()
+	s.Stop(t)
+	s.flags = flags
+	s.Restart(t)
+}
+
+// EtcdURL is the address of its etcd, which needs no credentials.
+func (s *Bare) EtcdURL() string { return s.etcdURL }
 
 // Restart starts the server again after Stop, with the same port and data, and returns when it is ready.
 func (s *Bare) Restart(t testing.TB) {

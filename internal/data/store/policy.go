@@ -89,11 +89,16 @@ func policySecret(ctx context.Context, reader client.Reader, kind string, policy
 
 // ReadIdentity returns the identity of a Cluster's control-plane machines with a configuration.
 func ReadIdentity(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster, spec bootstrapv1.KubeadmConfigSpec) (snapshots.Identity, error) {
-	return snapshots.NewIdentity(cluster.Name, spec, func(name string) (map[string][]byte, error) {
+	return snapshots.NewIdentity(cluster.Name, spec, SecretsOf(ctx, reader, cluster))
+}
+
+// SecretsOf reads the Secrets in the namespace of a Cluster.
+func SecretsOf(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) snapshots.SecretData {
+	return func(name string) (map[string][]byte, error) {
 		secret := &corev1.Secret{}
 		if err := reader.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, secret); client.IgnoreNotFound(err) != nil {
 			return nil, fmt.Errorf("read Secret %s: %w", name, err)
 		}
 		return secret.Data, nil
-	})
+	}
 }

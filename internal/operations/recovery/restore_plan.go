@@ -67,7 +67,7 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	if len(p.Disks) == 0 {
 		return p, nil
 	}
-	backups, hasPolicy, err := volumeBackups(ctx, c, cluster)
+	backups, hasPolicy, err := VolumeBackups(ctx, c, cluster)
 	switch known := slices.ContainsFunc(p.named(p.Disks), volumes.HasData); {
 	case err != nil && known:
 		return p, err

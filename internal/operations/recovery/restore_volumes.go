@@ -23,8 +23,8 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// volumeBackups never takes a store that cannot be read for an empty one.
-func volumeBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (_ []volumetasks.Backup, hasPolicy bool, _ error) {
+// VolumeBackups never takes a store that cannot be read for an empty one.
+func VolumeBackups(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (_ []volumetasks.Backup, hasPolicy bool, _ error) {
 	policies := &storagev1.VolumePolicyList{}
 	err := c.List(ctx, policies, client.InNamespace(cluster.Namespace))
 	if meta.IsNoMatchError(err) || err == nil && !slices.ContainsFunc(policies.Items, func(p storagev1.VolumePolicy) bool { return p.Spec.Backups != nil }) {
@@ -60,7 +60,7 @@ func RestoreVolumes(ctx context.Context, tasks volumeops.Tasks, connect Connect,
 		return nil, nil
 	}
 	tasks.Cluster = cluster
-	list, _, err := volumeBackups(ctx, tasks.Client, cluster)
+	list, _, err := VolumeBackups(ctx, tasks.Client, cluster)
 	if err != nil && record.Volumes != nil && (len(record.Volumes.Claims) > 0 || record.Before != nil && len(record.Before.Lost) > 0) {
 		return nil, err
 	} else if err != nil && (record.Volumes != nil || len(record.Before.Lost)+len(record.Before.Moved) > 0) {

@@ -77,7 +77,8 @@ type groupRestore struct {
 func (g *groupRestore) spec(t Tasks, i int) storagev1.VolumeTaskSpec {
 	options := g.options
 	options.ID, options.Together = g.group[i].ID, options.Overwrite && i == 0 && len(g.group[0].With) == len(g.group)-1
-	return storagev1.VolumeTaskSpec{ClusterName: t.Cluster.Name, Action: storagev1.Restore, Claim: g.group[i].Claim, Restore: options}
+	claim := g.group[i].Claim
+	return storagev1.VolumeTaskSpec{ClusterName: t.Cluster.Name, Action: storagev1.Restore, Claim: claim, ToMachine: t.Places[claim], Restore: options}
 }
 
 // run gives a task to each claim that none has taken along, so that it skips only the ones that were seen to have data.

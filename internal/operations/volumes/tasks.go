@@ -64,6 +64,8 @@ type Tasks struct {
 	// Report gets the status of an open task several times a second. Blocked is true once for each cause for which a restore stands
 	// still; the restore continues.
 	Report func(storagev1.VolumeTaskStatus)
+	// Places names the Node that gets the data of a claim in a restore of many. The task chooses one for the others.
+	Places map[string]string
 
 	// interval replaces the time between two reads of a task.
 	interval time.Duration

@@ -21,13 +21,33 @@ const (
 	maxConfigBytes = 1 << 20
 )
 
+// EncryptionConfigs returns the cluster's own EncryptionConfiguration and that of the user. Either may be empty.
+func EncryptionConfigs(cluster string, spec bootstrapv1.KubeadmConfigSpec, secret SecretData) ([][]byte, error) {
+	own, err := secret(hardening.SecretName(cluster))
+	if err != nil {
+		return nil, err
+	}
+	config, _, err := configOfUser(spec, secret)
+	return [][]byte{own[hardening.Entry], config}, err
+}
+
 func secretKeys(spec bootstrapv1.KubeadmConfigSpec, secret SecretData) ([]string, error) {
+	switch config, isNamed, err := configOfUser(spec, secret); {
+	case err != nil:
+		return nil, err
+	case isNamed:
+		return keysInConfig(config), nil
+	}
+	return []string{noEncryption}, nil
+}
+
+// configOfUser returns the file that a flag of the API server names, as far as the spec contains it.
+func configOfUser(spec bootstrapv1.KubeadmConfigSpec, secret SecretData) (config []byte, isNamed bool, _ error) {
 	server := spec.ClusterConfiguration.APIServer
 	inPod := lastArg(server.ExtraArgs, "encryption-provider-config")
 	if inPod == "" {
-		return []string{noEncryption}, nil
+		return nil, false, nil
 	}
-	var config []byte
 	onHost := hostPath(path.Clean(inPod), server.ExtraVolumes)
 	for _, file := range spec.Files {
 		if path.Clean(file.Path) != onHost || len(config) > maxConfigBytes {
@@ -37,13 +57,13 @@ func secretKeys(spec bootstrapv1.KubeadmConfigSpec, secret SecretData) ([]string
 		if from := file.ContentFrom.Secret; from.Name != "" {
 			data, err := secret(from.Name)
 			if err != nil {
-				return nil, err
+				return nil, true, err
 			}
 			content = data[from.Key]
 		}
 		config = append(config, hardening.Decode(content, file.Encoding)...) // a second entry for a path can only append
 	}
-	return keysInConfig(config), nil
+	return config, true, nil
 }
 
 func hostPath(inPod string, volumes []bootstrapv1.HostPathMount) string {

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package extract
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/data/etcd/contents"
+	volumemodel "github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
+)
+
+func TestSourceOfData(t *testing.T) {
+	volume := func(name string, annotations map[string]string) *corev1.PersistentVolume {
+		return &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations}}
+	}
+	backup := func(volume string, hour int) volumetasks.Backup {
+		return volumetasks.Backup{ID: fmt.Sprint(volume, hour), Claim: "shop/data", Volume: volume, Bytes: 1 << 20, Time: time.Unix(int64(hour)*3600, 0)}
+	}
+	both := []volumetasks.Backup{backup("new", 3), backup("saved", 2), backup("saved", 1)}
+	for name, c := range map[string]struct {
+		state     volumeops.State
+		present   *corev1.PersistentVolume
+		backups   []volumetasks.Backup
+		overwrite bool
+		want      string
+	}{
+		"the backup fits the snapshot's password": {backups: both, want: "create, with backup saved2"},
+		"its volume was restored before":          {backups: both[:1], want: "create, with backup new3"},
+		"no backup":                               {want: "create EMPTY"},
+		"an interrupted task":                     {state: volumeops.NoVolume, backups: both, want: "fill with backup saved2"},
+		"its own data is never replaced":          {state: volumeops.HasData, present: volume("saved", nil), backups: both, overwrite: true},
+		"restored data is not replaced again": {
+			state: volumeops.HasData, present: volume("new", map[string]string{volumemodel.SwitchedAnnotation: "a"}), backups: both, overwrite: true,
+		},
+		"created again": {state: volumeops.HasData, present: volume("new", nil), backups: both, want: "--overwrite replaces its data"},
+		"created again, with the flag": {
+			state: volumeops.HasData, present: volume("new", nil), backups: both, overwrite: true, want: "OVERWRITE its data with backup saved2",
+		},
+		"created again, and only that is saved": {
+			state: volumeops.HasData, present: volume("new", nil), backups: both[:1], overwrite: true, want: "the one in the snapshot has no backup",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := &object{state: same, claim: &claim{name: "shop/data", saved: volume("saved", nil)}}
+			if o.Key = (contents.Key{Resource: claims, Namespace: "shop", Name: "data"}); c.state == "" {
+				o.state = missing
+			}
+			p := &Plan{Target: targetOf(t, nil)}
+			p.Overwrite = c.overwrite
+			facts := storageFacts{states: map[string]volumeops.State{"shop/data": c.state}, bound: map[string]string{"shop/data": "present"},
+				volumes: map[string]*corev1.PersistentVolume{"present": c.present}}
+			if p.needsBackup(o, facts) {
+				p.assignBackups([]*object{o}, c.backups)
+			}
+			got := o.claim.action
+			if o.claim.shortfall != nil {
+				got = cmp.Or(got, o.claim.shortfall.Error())
+			}
+			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("the plan says %q; want %q", got, c.want)
+			}
+			copies := strings.Contains(c.want, "with backup")
+			if (len(p.transfers) > 0) != copies || copies && p.transfers[0].options.Overwrite != strings.HasPrefix(c.want, "OVERWRITE") {
+				t.Errorf("the transfers are %+v", p.transfers)
+			}
+		})
+	}
+}
