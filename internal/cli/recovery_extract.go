@@ -56,6 +56,7 @@ can only list and print.`,
   slipway snapshot extract shop --cluster demo --key slipway.key
   slipway snapshot extract shop/configmap/settings --cluster demo --key slipway.key --from 20261229-031500-k3xq --overwrite
   slipway snapshot extract 'shop/secret/*' --cluster demo --key slipway.key -o yaml`,
+		Args: cobra.ArbitraryArgs,
 		RunE: func(command *cobra.Command, arguments []string) error {
 			return t.extractSnapshot(command.Context(), flags, arguments)
 		},
