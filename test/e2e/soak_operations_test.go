@@ -32,6 +32,7 @@ var soakOperations = []soakStep{
 	{name: "volume-freeze", since: 61, do: undisturbed(func(s *soak, _ *testhosts.Host) { s.backUp() }), harmless: true},
 	{name: "volume-drill", since: 61, do: undisturbed(typed("slipway volume drill")), harmless: true},
 	{name: "settings-pruned", since: 121, do: undisturbed(typed(pruneAndRevert)), harmless: true},
+	{name: "extract", since: 241, do: undisturbed((*soak).extractObjects), harmless: true},
 }
 
 // pruneAndRevert deletes all settings and brings them back in time, and then prunes an exception.
@@ -47,6 +48,14 @@ kubectl delete -f exception.yaml
 timeout 120 sh -c 'while slipway describe cluster prod | grep ClusterSettings/exception; do sleep 2; done'`
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
+
+// extractObjects restores the application's whole namespace, which lacks only two objects.
+func (s *soak) extractObjects(*testhosts.Host) {
+	s.mustShell("slipway snapshot create prod")
+	s.w.mustKubectl(s.t, "", "delete", "networkpolicy/db", "poddisruptionbudget/db")
+	expectParts(s.t, s.mustShell("slipway snapshot extract default --key slipway.key --yes"), "Restored 2 objects")
+	s.w.mustKubectl(s.t, "", "get", "networkpolicy/db", "poddisruptionbudget/db")
+}
 
 // changeSettings expects that no container restarts.
 func (s *soak) changeSettings(*testhosts.Host) {

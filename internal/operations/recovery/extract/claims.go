@@ -28,8 +28,8 @@ type claim struct {
 	// At most one of these is the source of its data.
 	retained bool
 	backup   *volumetasks.Backup
-	// overwrite is true if the backup replaces data.
-	overwrite bool
+	// successor is its present volume if the claim was created again, so that a backup would replace data.
+	successor string
 	// action is for the table; empty for the usual word.
 	action    string
 	shortfall error
@@ -117,7 +117,7 @@ func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 	case present == nil || present.Name == c.saved.Name || present.Annotations[volumemodel.SwitchedAnnotation] != "":
 		return false // it has its own data, or a restore has given it that
 	}
-	c.overwrite = true
+	c.successor = present.Name
 	return true
 }
 
@@ -144,24 +144,20 @@ func (p *Plan) assignBackups(lacking []*object, all []volumetasks.Backup) {
 	for _, b := range all {
 		hasOwn[b.Claim] = hasOwn[b.Claim] || isOwn(b)
 	}
-	// The backups of a claim that was created again are of its present data.
 	list := slices.DeleteFunc(slices.Clone(all), func(b volumetasks.Backup) bool {
-		return byName[b.Claim] != nil && !isOwn(b) && (hasOwn[b.Claim] || byName[b.Claim].overwrite)
+		return byName[b.Claim] != nil && !isOwn(b) && (hasOwn[b.Claim] || b.Volume == byName[b.Claim].successor)
 	})
 	fill, replace := transfer{options: storagev1.RestoreOptions{IfMissing: true}}, transfer{options: storagev1.RestoreOptions{Overwrite: true}}
 	for _, group := range volumeops.Newest(list) {
 		group = slices.DeleteFunc(group, func(b volumetasks.Backup) bool { return byName[b.Claim] == nil })
-		overwrites := slices.ContainsFunc(group, func(b volumetasks.Backup) bool { return byName[b.Claim].overwrite })
-		if len(group) == 0 || overwrites && !p.Overwrite && len(group) == 1 {
-			continue
-		}
+		overwrites := slices.ContainsFunc(group, func(b volumetasks.Backup) bool { return byName[b.Claim].successor != "" })
 		for i := range group {
 			byName[group[i].Claim].backup = &group[i]
 		}
 		if overwrites && p.Overwrite {
 			replace.groups = append(replace.groups, group)
-		} else {
-			fill.groups = append(fill.groups, group)
+		} else if rest := slices.DeleteFunc(slices.Clone(group), func(b volumetasks.Backup) bool { return byName[b.Claim].successor != "" }); len(rest) > 0 {
+			fill.groups = append(fill.groups, rest)
 		}
 	}
 	for _, t := range []transfer{fill, replace} {
@@ -170,16 +166,16 @@ func (p *Plan) assignBackups(lacking []*object, all []volumetasks.Backup) {
 		}
 	}
 	for _, o := range lacking {
-		p.describeData(o, hasOwn[o.claim.name], all)
+		p.describeData(o, all)
 	}
 }
 
-func (p *Plan) describeData(o *object, hasOwn bool, all []volumetasks.Backup) {
+func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 	c := o.claim
 	switch {
-	case c.overwrite && !hasOwn:
-		c.shortfall = fmt.Errorf("%s has a new volume, and the one in the snapshot has no backup", o)
-	case c.overwrite && !p.Overwrite:
+	case c.successor != "" && c.backup == nil:
+		c.shortfall = fmt.Errorf("%s has a new volume, and its earlier data has no backup", o)
+	case c.successor != "" && !p.Overwrite:
 		c.backup = nil
 		c.shortfall = fmt.Errorf("%s has a new volume, which lacks the earlier data; --overwrite replaces its data with the backup", o)
 	case c.backup == nil && o.state == missing:
@@ -188,14 +184,15 @@ func (p *Plan) describeData(o *object, hasOwn bool, all []volumetasks.Backup) {
 		c.shortfall = fmt.Errorf("%s lacks its data, and has no backup", o)
 	default:
 		verb := "create, with"
-		if c.overwrite {
+		if c.successor != "" {
 			verb = "OVERWRITE its data with"
 		} else if o.state != missing {
 			verb = "fill with"
 		}
 		c.action = fmt.Sprintf("%s backup %.8s of %s (%s)", verb, c.backup.ID, c.backup.Time.UTC().Format(time.RFC3339), volumemodel.Size(c.backup.Bytes))
-		if slices.ContainsFunc(all, func(b volumetasks.Backup) bool { return b.Claim == c.name && b.Time.After(c.backup.Time) }) {
-			p.notes = append(p.notes, fmt.Sprintf("%s has newer backups, which may not fit this snapshot; see: %s", c.name, p.command("slipway volume backups")))
+		if usual, _ := volumetasks.Default(all, c.name); usual.ID != c.backup.ID {
+			p.notes = append(p.notes, fmt.Sprintf("slipway volume restore would give %s the backup %.8s of %s, which may need another snapshot",
+				c.name, usual.ID, usual.Time.UTC().Format(time.RFC3339)))
 		}
 	}
 }
@@ -213,7 +210,7 @@ func (p *Plan) choosePlaces(ctx context.Context, lacking []*object) error {
 				return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 			})
 			wasItsNode := cmp.Or(node.Labels[corev1.LabelHostname], node.Name) == volumemodel.HostOf(o.claim.saved)
-			if wasItsNode && isReady && !node.Spec.Unschedulable && !o.claim.overwrite {
+			if wasItsNode && isReady && !node.Spec.Unschedulable && o.claim.successor == "" {
 				p.Tasks.Places[o.claim.name] = node.Name
 			}
 		}

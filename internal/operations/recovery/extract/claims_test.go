@@ -46,7 +46,7 @@ func TestSourceOfData(t *testing.T) {
 			state: volumeops.HasData, present: volume("new", nil), backups: both, overwrite: true, want: "OVERWRITE its data with backup saved2",
 		},
 		"created again, and only that is saved": {
-			state: volumeops.HasData, present: volume("new", nil), backups: both[:1], overwrite: true, want: "the one in the snapshot has no backup",
+			state: volumeops.HasData, present: volume("new", nil), backups: both[:1], overwrite: true, want: "its earlier data has no backup",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

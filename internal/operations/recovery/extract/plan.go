@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/operations"
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -205,8 +204,4 @@ func (p *Plan) Question() string {
 		question += ", and give up the present data of the claims with OVERWRITE"
 	}
 	return question + "?"
-}
-
-func (p *Plan) command(words string) string {
-	return words + shell.Command(" --cluster %s%s", p.Tasks.Cluster.Name, operations.NamespaceFlag(p.Tasks.Cluster.Namespace))
 }
