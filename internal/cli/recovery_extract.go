@@ -119,7 +119,7 @@ func (t *tool) extractSnapshot(ctx context.Context, flags snapshotExtractFlags, 
 func (t *tool) openExtract(ctx context.Context, flags snapshotExtractFlags, selectors []extract.Selector) (source extract.Source, target extract.Target, err error) {
 	source.Name, source.Skipped = flags.from, func(sentence string) { fmt.Fprintln(t.err, terminal.EscapeLine(sentence)+".") }
 	source.Reading = func(info snapshots.Info) {
-		fmt.Fprintf(t.err, "Reading snapshot %s, saved %s ago (%s) ...\n", info.Name, phrase.Duration(t.now().Sub(info.Time)), volumes.Size(info.Size))
+		fmt.Fprintf(t.err, "Reading snapshot %s, saved %s ago (%s) ...\n", info.Name, age(t.now(), info.Time), volumes.Size(info.Size))
 	}
 	var key backup.Key
 	policyKey := &key

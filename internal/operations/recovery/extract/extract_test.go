@@ -59,6 +59,10 @@ const shop = operated + `{apiVersion: v1, kind: ServiceAccount, metadata: {name:
 
 {apiVersion: batch/v1, kind: Job, metadata: {name: import}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}
 
+{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {a: b}},
+  template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a}]}},
+  volumeClaimTemplates: [{metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}
+
 {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}
 
 {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {type: NodePort, clusterIP: 10.0.0.10, ports: [{port: 80, nodePort: 30010}]}}
@@ -97,7 +101,7 @@ func TestExtracts(t *testing.T) {
 	t.Run("bad input", func(t *testing.T) { testBadInput(t, from) })
 	t.Run("list", func(t *testing.T) {
 		_, list, err := source.List(t.Context())
-		if must(t, err); !slices.Contains(list, Namespace{"shop", 15, 0}) || !slices.Contains(list, Namespace{"disks", 4, 3}) {
+		if must(t, err); !slices.Contains(list, Namespace{"shop", 16, 0}) || !slices.Contains(list, Namespace{"disks", 4, 3}) {
 			t.Errorf("the list is %v", list)
 		}
 	})
@@ -175,6 +179,7 @@ shop/database.example.com/db | missing | create
 shop/deployment/web | missing | create
 shop/job/import | missing | create
 shop/pod/bare | missing | create
+shop/statefulset/db | missing | create
 Left out, because controllers create them again: ConfigMap (1), Lease (1), Pod (1)
 Left out, because they had finished, and would run again: Pod (1)`
 
@@ -193,7 +198,7 @@ func testNamespace(t *testing.T, source Source, to server) {
 		t.Errorf("the plan is\n%s", got)
 	}
 	results, err := restore(t.Context(), plan, time.Millisecond)
-	expectParts(t, results, "Restored 12 objects", "shop/service/admin could not get its earlier cluster IP back")
+	expectParts(t, results, "Restored 13 objects", "shop/service/admin could not get its earlier cluster IP back")
 	expectParts(t, err, "shop/deployment/web has 0 of 1 ready Pod")
 	expectOperated(t, to, "shop")
 	expectParts(t, fmt.Sprint(to.get(t, "v1", "Service", "shop", "web")), "10.0.0.10", "30010")

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
@@ -114,10 +115,19 @@ func (p *Plan) compare(ctx context.Context, o *object) error {
 	}
 	o.state, o.ours = differs, isUnfinished(live)
 	// The spec of a claim or a volume cannot change, and their data has a plan of its own.
-	if o.implied || o.Resource == claims || o.Resource == volumes || equality.Semantic.DeepEqual(essence(saved), essence(live)) {
+	if o.implied || o.Resource == claims || o.Resource == volumes || p.isSame(ctx, saved, live) {
 		o.state = same
 	}
 	return nil
+}
+
+// isSame lets the API server add its defaults before it reports a difference, because the stored form of an object lacks some.
+func (p *Plan) isSame(ctx context.Context, saved, live *unstructured.Unstructured) bool {
+	if equality.Semantic.DeepEqual(essence(saved), essence(live)) {
+		return true
+	}
+	update := updateOf(live, manifestOf(saved))
+	return p.Workload.Update(ctx, update, client.DryRunAll, fieldManager) == nil && equality.Semantic.DeepEqual(essence(update), essence(live))
 }
 
 // writes reports whether the restore creates or changes an object, or its data.

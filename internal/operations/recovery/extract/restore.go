@@ -156,7 +156,7 @@ func (r *run) write(ctx context.Context, o *object) error {
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	return retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.replace(ctx, o, manifest.DeepCopy()) })
+	return retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.replace(ctx, o, manifest) })
 }
 
 // create gives a Service its earlier address and ports, unless another one has taken them.
@@ -197,10 +197,5 @@ func (r *run) replace(ctx context.Context, o *object, manifest *unstructured.Uns
 	case o.state == missing && !isBlankAccount(live):
 		return errors.New("something else has created it meanwhile, and it stays")
 	}
-	withoutClusterIPs(manifest) // the API server keeps the present ones
-	withoutNodePorts(manifest)
-	manifest.SetResourceVersion(live.GetResourceVersion())
-	manifest.SetOwnerReferences(live.GetOwnerReferences())
-	manifest.SetFinalizers(live.GetFinalizers())
-	return r.Workload.Update(ctx, manifest, fieldManager)
+	return r.Workload.Update(ctx, updateOf(live, manifest), fieldManager)
 }

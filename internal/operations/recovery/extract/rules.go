@@ -222,6 +222,17 @@ func withoutNodePorts(o *unstructured.Unstructured) (had bool) {
 	return had
 }
 
+// updateOf returns the object that replaces a live one. The API server keeps the present addresses and ports of a Service.
+func updateOf(live, manifest *unstructured.Unstructured) *unstructured.Unstructured {
+	update := manifest.DeepCopy()
+	withoutClusterIPs(update)
+	withoutNodePorts(update)
+	update.SetResourceVersion(live.GetResourceVersion())
+	update.SetOwnerReferences(live.GetOwnerReferences())
+	update.SetFinalizers(live.GetFinalizers())
+	return update
+}
+
 // essence leaves out what the cluster chooses or adds.
 func essence(o *unstructured.Unstructured) map[string]any {
 	manifest := manifestOf(o)
