@@ -53,6 +53,12 @@ type AdmissionProber interface {
 	FailingWebhook(cluster Key, suspected bool) (_ podadmission.Webhook, known bool)
 }
 
+// DocumentReader is another part of Workloads that simulated clusters lack.
+type DocumentReader interface {
+	// Document returns the API server's answer for a path; nil after any failure.
+	Document(ctx context.Context, cluster Key, path string) []byte
+}
+
 // ServerMetrics is the answer of one API server.
 type ServerMetrics struct {
 	// Node is empty for the server behind the endpoint.

@@ -173,7 +173,7 @@ func checkExists(ref clusterv1.ContractVersionedObjectReference, referenced Refe
 		return decided, true
 	case referenced.Object != nil && referenced.Object.GetDeletionTimestamp() != nil && wasUsed:
 		return plan.Block(clusterv1.ObjectDeletedReason, fmt.Sprintf("%s %s is being deleted, although the Cluster is not; to keep the cluster, "+
-			"pause it with spec.paused and %s; or else delete the Cluster", ref.Kind, ref.Name, lifecycle.RestoreAll)).
+			"%s --overwrite; or else delete the Cluster", ref.Kind, ref.Name, lifecycle.FromBackup(ref.Kind, referenced.Object.GetNamespace(), ref.Name))).
 			For(ref.Kind, ref.Name), false
 	case referenced.Object != nil:
 		return decided, true

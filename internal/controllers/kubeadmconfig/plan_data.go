@@ -304,7 +304,7 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 		default:
 			return blockOnCertificate(s, purpose, "CertificateMissing",
 				certificateSecretName(s, purpose)+" does not exist any more, and the control plane depends on it; "+
-					credentials.HowToRestore(purpose, s.Config.Spec.ClusterConfiguration))
+					credentials.HowToRestore(s.Cluster, purpose))
 		}
 	}
 	if len(creates) == 0 {

@@ -14,12 +14,10 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -109,7 +107,9 @@ func observeCertificate(ctx context.Context, reader engine.Reader, s Snapshot, p
 		return Certificate{Problem: err.Error(), Expires: expires}, credentials.Pair{}, nil
 	}
 	certificate := Certificate{KeyMissing: !pair.HasKey(), Expires: expires}
-	if needsOwner(s, secret) {
+	if isForeignKey(ctx, reader, s, purpose, secret) {
+		certificate.Problem = foreignKeyProblem(s, purpose)
+	} else if needsOwner(s, secret) || isPutBack(s, purpose, secret, pair) {
 		certificate.OrphanedUID = secret.UID
 	}
 	if purpose == credentials.ServiceAccount {
@@ -205,8 +205,7 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 		return present, nil
 	case isForeignAuthority(*s, parsed, ca):
 		certificate := s.Certificates[credentials.ClusterCA]
-		certificate.Problem = certificateSecretName(*s, credentials.ClusterCA) + " has another CA than the running cluster; delete it, and " +
-			credentials.HowToRestore(credentials.ClusterCA, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration)
+		certificate.Problem = foreignKeyProblem(*s, credentials.ClusterCA)
 		s.Certificates[credentials.ClusterCA] = certificate
 		return present, nil
 	}
@@ -217,11 +216,4 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 		s.Kubeconfig.RenewalReason = unownedSecret
 	}
 	return present, err
-}
-
-// isForeignAuthority finds a wrong file in the Secret of the CA. A kubeconfig from it would replace the only one that works. After a change of the
-// CA on the machines, the present kubeconfig stops working, and is renewed.
-func isForeignAuthority(s Snapshot, present credentials.Kubeconfig, ca credentials.Pair) bool {
-	works := conditions.HasStatus(s.Cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition, metav1.ConditionTrue)
-	return works && recordedInitialized(s) && credentials.AreUnrelated(present.CAData, ca.Cert)
 }

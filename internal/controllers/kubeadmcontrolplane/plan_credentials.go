@@ -52,7 +52,7 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 		case len(s.FreshPairs[purpose].Cert) == 0:
 			return blockOnCertificate(s, purpose, "CertificateMissing",
 				certificateSecretName(s, purpose)+" does not exist any more, and the existing Machines depend on it; "+
-					credentials.HowToRestore(purpose, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration))
+					credentials.HowToRestore(s.Cluster, purpose))
 		default:
 			created = append(created, createPair(s, purpose))
 		}

@@ -216,7 +216,7 @@ func checkReference(s state, referenced ReferencedObject, field clusterv1.Contra
 		advice := fmt.Sprintf("delete Machine %s, so that its owner creates another", s.Machine.Name)
 		// The host still runs, with its data. Only slipway why knows whether etcd can lose a member.
 		if field == s.Machine.Spec.Bootstrap.ConfigRef && machines.IsControlPlane(s.Machine) {
-			advice = "apply a copy of it, or " + lifecycle.RestoreAll
+			advice = "apply a copy of it, or " + lifecycle.FromBackup(field.Kind, s.Machine.Namespace, field.Name)
 		} else if field == s.Machine.Spec.Bootstrap.ConfigRef {
 			advice = "apply a copy of it, or move the local volumes to other Nodes and " + advice
 		}

@@ -48,6 +48,11 @@ rules:
 `
 
 // inCertificates returns a path in the folder that every API server mounts, whatever the user's volumes are.
+// EntryFile returns the path of the Entry on control-plane machines.
+func EntryFile(config bootstrapv1.ClusterConfiguration) string {
+	return inCertificates(config, keyFile)
+}
+
 func inCertificates(config bootstrapv1.ClusterConfiguration, name string) string {
 	return path.Join(cmp.Or(config.CertificatesDir, "/etc/kubernetes/pki"), name)
 }

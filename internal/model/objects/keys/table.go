@@ -62,6 +62,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/fixed-fields", On: "Cluster", Role: Record, Type: object},
 	{Name: "slipway.dev/images", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/moves", On: "Cluster", Role: Record, Type: text},
+	{Name: "slipway.dev/restoring", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/provided-addresses", On: "Cluster", Role: Record, Type: text},
 	{Name: "slipway.dev/variables", On: "Cluster", Role: Record, Type: object},
 	{Name: "maintenance.slipway.dev/patched-to", On: "Cluster, control plane, MachineDeployment, MachinePool", Role: Record, Type: text},

@@ -4,6 +4,7 @@ package lifecycle
 
 import (
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -11,13 +12,20 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // SecretMissing is on a running Cluster for each of its generated Secrets that is gone. Controllers may not watch Secrets, so they watch this.
 const SecretMissing facts.Name = "SecretMissing"
 
-// RestoreAll is the last remedy for a lost object, with its cost.
-const RestoreAll = "restore a management backup, which forgets the later changes of all clusters"
+// RestoringAnnotation is on a paused Cluster until slipway restore --cluster has created all its objects. It has the time of the backup.
+const RestoringAnnotation = "slipway.dev/restoring"
+
+// FromBackup is the last remedy for a lost object.
+func FromBackup(kind, namespace, name string) string {
+	return "restore it from a management backup with " +
+		shell.Command("slipway restore FILE --key KEY-FILE --object %s -n %s", strings.ToLower(kind)+"/"+name, namespace)
+}
 
 // Yet ends a negative sentence about an object: "yet" while it is awaited, and "any more" after it has existed.
 func Yet(existed bool) string {
