@@ -34,7 +34,8 @@ var (
 		wrongKey: errors.New("the key does not match the file: pass the key that was current at the time of the move with --key"),
 		damaged:  errors.New("the file is damaged or incomplete: copy it again"),
 	}
-	errMoveNotBackup = errors.New("this file has clusters, not a data directory: start slipway up, and import them with slipway move --from-file")
+	// ErrMoveNotBackup is the answer of Read for a file of CreateMove.
+	ErrMoveNotBackup = errors.New("this file has clusters, not a data directory: start slipway up, and import them with slipway move --from-file")
 	errBackupNotMove = errors.New("this is a backup of a whole management cluster, not the file of a move: restore it with slipway restore")
 	errMoveTooLarge  = fmt.Errorf("a file has at most %d objects, %d MiB in all and %d MiB for each", maxMoveObjects, maxMoveBytes>>20, maxFileBytes>>20)
 )

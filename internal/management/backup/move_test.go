@@ -105,7 +105,7 @@ func TestDamagedMoveHasNoObjects(t *testing.T) {
 func TestMovesAndBackupsAreNotConfused(t *testing.T) {
 	recipients, key := newKey(t)
 	path, content := createMove(t, recipients, moveOf(secret("a", "")))
-	if _, err := Read(bytes.NewReader(content), key, nil); !errors.Is(err, errMoveNotBackup) {
+	if _, err := Read(bytes.NewReader(content), key, nil); !errors.Is(err, ErrMoveNotBackup) {
 		t.Errorf("restore of a move: %v", err)
 	}
 	if _, err := ReadMove(create(t, recipients, withSum(nil)), key); !errors.Is(err, errBackupNotMove) {

@@ -163,7 +163,7 @@ func readArchive(content io.Reader, snapshot io.Writer) (*Backup, error) {
 	archive := tar.NewReader(uncompressed)
 	first, err := archive.Next()
 	if err == nil && first.Name == moveManifestName {
-		return nil, errMoveNotBackup
+		return nil, ErrMoveNotBackup
 	}
 	if err != nil || first.Name != manifestName {
 		return nil, ErrNotBackup

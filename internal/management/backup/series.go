@@ -57,14 +57,14 @@ func (s Series) isEarly(name string) bool {
 	return found && s.isBackup(stem+".age")
 }
 
-// PruneEarly deletes the early backups except the newest backup, which the caller has just verified.
-func (s Series) PruneEarly(newest string) error {
+// PruneEarly deletes the early backups except the spared ones and the newest backup, which the caller has just verified.
+func (s Series) PruneEarly(newest string, spared ...string) error {
 	entries, err := os.ReadDir(s.Folder)
 	if err != nil {
 		return explainWriteError(fmt.Errorf("read the backup folder: %w", err))
 	}
 	for _, entry := range entries {
-		if entry.Name() == newest || !s.isEarly(entry.Name()) {
+		if entry.Name() == newest || !s.isEarly(entry.Name()) || slices.Contains(spared, entry.Name()) {
 			continue
 		}
 		if err := os.Remove(filepath.Join(s.Folder, entry.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -75,14 +75,21 @@ func (s Series) PruneEarly(newest string) error {
 }
 
 // List returns the file names of the backups, the oldest first.
-func (s Series) List() ([]string, error) {
+func (s Series) List() ([]string, error) { return s.list(s.isBackup) }
+
+// ListAll includes the early backups.
+func (s Series) ListAll() ([]string, error) {
+	return s.list(func(name string) bool { return s.isBackup(name) || s.isEarly(name) })
+}
+
+func (s Series) list(wanted func(name string) bool) ([]string, error) {
 	entries, err := os.ReadDir(s.Folder)
 	if err != nil {
 		return nil, explainWriteError(fmt.Errorf("read the backup folder: %w", err))
 	}
 	var names []string
 	for _, entry := range entries {
-		if entry.Type().IsRegular() && s.isBackup(entry.Name()) {
+		if entry.Type().IsRegular() && wanted(entry.Name()) {
 			names = append(names, entry.Name())
 		}
 	}
@@ -98,8 +105,8 @@ func (s Series) isBackup(name string) bool {
 }
 
 // Prune deletes the oldest backups until keep are left, and incomplete files. It never deletes the
-// newest, which the caller has just verified.
-func (s Series) Prune(newest string, keep int) (deleted []string, err error) {
+// newest, which the caller has just verified. Spared ones stay in addition to keep.
+func (s Series) Prune(newest string, keep int, spared ...string) (deleted []string, err error) {
 	if err := s.removePartialFiles(); err != nil {
 		return nil, err
 	}
@@ -116,6 +123,9 @@ func (s Series) Prune(newest string, keep int) (deleted []string, err error) {
 			oldest = names[1]
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return name == oldest })
+		if slices.Contains(spared, oldest) {
+			continue
+		}
 		if err := os.Remove(filepath.Join(s.Folder, oldest)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return deleted, fmt.Errorf("delete old backup: %w", err)
 		}

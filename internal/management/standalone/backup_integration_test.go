@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
-	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
 	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/system/etcdfiles"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/homes"
 	"github.com/slipway-project/slipway/test/programs"
@@ -85,7 +85,12 @@ func revisionOf(t *testing.T, made testBackup) int64 {
 	t.Helper()
 	var revision int64
 	if _, err := backups.ReadBackup(made.path, made.key, func(from io.Reader) error {
-		status, err := localetcd.CheckSnapshot(t.TempDir(), from)
+		path := filepath.Join(t.TempDir(), "snapshot")
+		snapshot, err := io.ReadAll(from)
+		if err := errors.Join(err, os.WriteFile(path, snapshot, 0o600)); err != nil {
+			return err
+		}
+		status, err := etcdfiles.Status(path)
 		revision = status.Revision
 		if status.TotalKey < 20 {
 			t.Errorf("%d keys", status.TotalKey)

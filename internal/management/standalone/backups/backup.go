@@ -43,6 +43,8 @@ type Options struct {
 	// DatabaseNotChecked is called if the disk lacks space to check the database. The checksums are
 	// verified anyway. Optional.
 	DatabaseNotChecked func()
+	// KeysChecked gets the clusters whose keys the backup lacks, unless its objects could not be read. Optional.
+	KeysChecked func([]MissingKeys)
 }
 
 const backupTimeout = 30 * time.Minute
@@ -163,9 +165,12 @@ func backUpFromEtcd(ctx context.Context, d datadir.Dir, client *localetcd.Client
 		Files: files, Snapshot: response.Snapshot,
 	}
 	return backup.Create(options.Path, options.Recipients, contents, func(from io.Reader) error {
-		checked, err := checkSnapshotIfSpace(d, from)
+		values, checked, err := checkSnapshotIfSpace(d, from)
 		if !checked && options.DatabaseNotChecked != nil {
 			options.DatabaseNotChecked()
+		}
+		if objects, unreadable := decodeObjects(files, values); checked && err == nil && unreadable == nil && options.KeysChecked != nil {
+			options.KeysChecked(FindMissingKeys(objects))
 		}
 		return err
 	})
@@ -173,23 +178,23 @@ func backUpFromEtcd(ctx context.Context, d datadir.Dir, client *localetcd.Client
 
 // checkSnapshotIfSpace checks the database in a snapshot. That needs a temporary copy, so it skips the
 // check if the copy could leave etcd without space to write. It then returns false, and only the
-// checksums are verified.
-func checkSnapshotIfSpace(d datadir.Dir, from io.Reader) (checked bool, err error) {
+// checksums are verified. The values are the ones that FindMissingKeys needs.
+func checkSnapshotIfSpace(d datadir.Dir, from io.Reader) (values map[string][]byte, checked bool, err error) {
 	var size uint64
 	if database, err := os.Stat(d.Path("etcd", "member", "snap", "db")); err == nil {
 		size = uint64(database.Size())
 	}
 	free, err := d.FreeSpace()
 	if err == nil && free >= size+localetcd.LogReserve {
-		_, err = localetcd.CheckSnapshot(string(d), from)
+		values, err = localetcd.ReadSnapshot(string(d), from, concernsKeys)
 	} else if err == nil {
 		err = syscall.ENOSPC
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		_, err = io.Copy(io.Discard, from)
-		return false, err
+		return nil, false, err
 	}
-	return true, err
+	return values, true, err
 }
 
 // readBackupFiles reads all files of the backup except the snapshot of etcd.

@@ -46,18 +46,6 @@ type RestoreResult struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Check verifies a whole backup without restoring it.
-func Check(path string, key backup.Key) (backup.Manifest, error) {
-	contents, err := ReadBackup(path, key, func(from io.Reader) error {
-		_, err := localetcd.CheckSnapshot(os.TempDir(), from)
-		return err
-	})
-	if err != nil {
-		return backup.Manifest{}, err
-	}
-	return contents.Manifest, nil
-}
-
 func ReadBackup(path string, key backup.Key, handleSnapshot func(io.Reader) error) (*backup.Backup, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -121,7 +122,7 @@ func runScheduledBackup(ctx context.Context, d datadir.Dir, state *State, versio
 		return err
 	}
 	series := backup.Series{Folder: schedule.Folder, ID: schedule.Series}
-	earlier, err := series.List()
+	earlier, err := series.ListAll()
 	if err != nil {
 		return err
 	}
@@ -129,9 +130,10 @@ func runScheduledBackup(ctx context.Context, d datadir.Dir, state *State, versio
 	if isEarly := !state.isDue(now); isEarly {
 		path, regularAt = series.EarlyPath(now), state.Result.lastRegular()
 	}
-	checked := true
+	checked, keysChecked, missing := true, false, state.Result.MissingKeys // a backup without a check releases no earlier one
 	size, err := Create(ctx, Options{DatabaseNotChecked: func() { checked = false }, Home: string(d), Path: path,
 		Recipients: recipients, Version: version, Now: now,
+		KeysChecked: func(found []MissingKeys) { keysChecked, missing = true, state.Result.withLastComplete(found, earlier) },
 		BinariesDir: func(string) (string, error) { return "", errors.New("the management cluster has just stopped") }})
 	if err != nil {
 		return err
@@ -141,7 +143,7 @@ func runScheduledBackup(ctx context.Context, d datadir.Dir, state *State, versio
 		state.Result.Warning = fmt.Sprintf("the earlier backups are no longer in %s: check that the right file system is mounted there", schedule.Folder)
 	}
 	state.Result.Last, state.Result.LastAt, state.Result.LastSize = path, now.UTC().Truncate(time.Second), size
-	state.Result.RegularAt = regularAt
+	state.Result.RegularAt, state.Result.KeysChecked, state.Result.MissingKeys = regularAt, keysChecked, missing
 	return state.prune(series, path, checked)
 }
 
@@ -160,10 +162,31 @@ func (s *State) prune(series backup.Series, newest string, checked bool) error {
 
 // deleteOld deletes no regular backup for an early one.
 func (s *State) deleteOld(series backup.Series, newest string) error {
+	var spared []string
+	for _, missing := range s.Result.MissingKeys {
+		spared = append(spared, missing.Kept...)
+	}
 	if !s.Result.lastIsEarly() {
-		if _, err := series.Prune(newest, s.Schedule.Keep); err != nil {
+		if _, err := series.Prune(newest, s.Schedule.Keep, spared...); err != nil {
 			return err
 		}
 	}
-	return series.PruneEarly(newest)
+	return series.PruneEarly(newest, spared...)
+}
+
+// withLastComplete finds the last backup with the keys of each cluster. The schedule cannot read its earlier files, so if its last result
+// does not identify that backup, all of them stay.
+func (r Result) withLastComplete(found []MissingKeys, earlier []string) []MissingKeys {
+	for i := range found {
+		at := slices.IndexFunc(r.MissingKeys, func(before MissingKeys) bool { return before.Cluster == found[i].Cluster })
+		switch last := filepath.Base(r.Last); {
+		case at >= 0:
+			found[i].Kept = slices.DeleteFunc(slices.Clone(r.MissingKeys[at].Kept), func(name string) bool { return !slices.Contains(earlier, name) })
+		case r.KeysChecked && slices.Contains(earlier, last):
+			found[i].Kept = []string{last}
+		default:
+			found[i].Kept = earlier
+		}
+	}
+	return found
 }

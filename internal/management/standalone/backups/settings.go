@@ -61,6 +61,10 @@ type Result struct {
 	Kept     int       `json:"kept,omitempty"`
 	// RegularAt is the time of the last regular backup, if Last is an early one for new keys.
 	RegularAt time.Time `json:"regularAt,omitzero"`
+	// KeysChecked is true if MissingKeys is known for Last.
+	KeysChecked bool `json:"keysChecked,omitempty"`
+	// MissingKeys are the clusters whose keys Last lacks.
+	MissingKeys []MissingKeys `json:"missingKeys,omitempty"`
 	// Warning reports a problem that did not prevent the backup.
 	Warning string `json:"warning,omitempty"`
 	// Problem is the error of the last attempt; empty if it succeeded.
@@ -92,7 +96,7 @@ func readBackupState(d datadir.Dir) (State, error) {
 	_ = datadir.ReadJSON(d.Path(datadir.BackupResultFile), &state.Result)
 	if state.Schedule == nil || !strings.Contains(filepath.Base(state.Result.Last), state.Schedule.Series) {
 		state.Result.Last, state.Result.LastAt, state.Result.LastSize, state.Result.Kept = "", time.Time{}, 0, 0
-		state.Result.RegularAt = time.Time{}
+		state.Result.RegularAt, state.Result.KeysChecked, state.Result.MissingKeys = time.Time{}, false, nil
 	}
 	return state, nil
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 
@@ -148,4 +149,25 @@ func DecryptValues(d datadir.Dir, values [][]byte) ([][]byte, error) {
 		}
 	}
 	return values, nil
+}
+
+// DecryptSaved decrypts the values of a backup in place, with the encryption.yaml in it.
+func DecryptSaved(file []byte, values map[string][]byte) error {
+	var configuration encryptionConfiguration
+	invalid := yaml.Unmarshal(file, &configuration)
+	keys, err := encryptionKeys("", configuration)
+	if invalid != nil || err != nil { // their texts could quote a key
+		return errors.New("its encryption.yaml is damaged")
+	}
+	for key, value := range values {
+		if !bytes.HasPrefix(value, []byte("k8s:enc:")) {
+			continue
+		}
+		plain, ok := decrypt(keys, bytes.TrimPrefix(value, []byte(secretboxPrefix)))
+		if !ok {
+			return fmt.Errorf("no secretbox key in its encryption.yaml decrypts %.200q", key)
+		}
+		values[key] = plain
+	}
+	return nil
 }

@@ -61,14 +61,11 @@ func ReadStopped(d datadir.Dir, prefixes []string) ([][]byte, error) {
 		}
 	}
 	err := readDatabase(d, func(tx *bbolt.Tx) error {
-		return tx.Bucket([]byte("key")).ForEach(func(revision, encoded []byte) error {
-			var pair mvccpb.KeyValue
-			err := proto.Unmarshal(encoded, &pair)
-			delete(versions, string(pair.Key))
-			if !mvcc.IsTombstone(revision) {
-				add(pair.Key, pair.Value)
+		return eachRevision(tx, func(key, value []byte, deleted bool) {
+			delete(versions, string(key))
+			if !deleted {
+				add(key, value)
 			}
-			return err
 		})
 	}, func(encoded []byte) error {
 		// kube-apiserver writes in transactions. The log does not record whether they succeeded, so they replace nothing.
@@ -83,4 +80,14 @@ func ReadStopped(d datadir.Dir, prefixes []string) ([][]byte, error) {
 		return nil, err
 	}
 	return slices.Concat(slices.Collect(maps.Values(versions))...), nil
+}
+
+// eachRevision visits the writes in a database, the oldest first.
+func eachRevision(tx *bbolt.Tx, visit func(key, value []byte, deleted bool)) error {
+	return tx.Bucket([]byte("key")).ForEach(func(revision, encoded []byte) error {
+		var pair mvccpb.KeyValue
+		err := proto.Unmarshal(encoded, &pair)
+		visit(pair.Key, pair.Value, mvcc.IsTombstone(revision))
+		return err
+	})
 }
