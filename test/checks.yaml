@@ -83,6 +83,7 @@ shards:
     - internal/operations/management/move TestReads/grow_linearly
     - cmd/slipway TestInstallationWithoutHosts
     - cmd/slipway TestRestoreNamesFlagsAndBundles
+    - cmd/slipway TestRestoreParts
     - test/integration TestHundredHostsJoinInParallel
 - name: upgrade
   required: true

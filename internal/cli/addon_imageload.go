@@ -78,13 +78,10 @@ func (m *managementCluster) imageLoader(ctx context.Context, target targetFlags,
 func (t *tool) loadImages(ctx context.Context, m *managementCluster, target targetFlags, cluster *clusterv1.Cluster, request delivering.Load,
 	timeout time.Duration,
 ) error {
-	options := m.containerEngine(target)
-	options.RecordPath = "" // only the controllers update it
-	connector, pool := containers.NewConnector(options), remote.NewPool()
-	defer connector.Close()
-	defer pool.Close()
+	machines, disconnect := m.connectMachines(target)
+	defer disconnect()
 	p, loader := newProgress(t.err, t.now), m.imageLoader(ctx, target, cluster)
-	loader.Machines = access.Providers{dockermachine.Access{Connector: connector, Objects: m.client}, hostops.NewClient(pool, m.client)}
+	loader.Machines = machines
 	loader.Step, loader.Note = func(step string) { p.println("%s ...", step) }, t.printNote
 	names, err := loader.Load(ctx, request)
 	if err != nil {
@@ -119,4 +116,15 @@ func (t *tool) listLoadedImages(ctx context.Context, flags deliveryFlags, output
 		rows = append(rows, []string{image.Name, image.Architecture, fmt.Sprintf("%.1f MB", float64(image.Size)/1e6), fmt.Sprintf("%.19s", image.Digest)})
 	}
 	return writeTable(t.out, rows)
+}
+
+// connectMachines reaches containers and hosts from this machine.
+func (m *managementCluster) connectMachines(target targetFlags) (_ access.Provider, disconnect func()) {
+	options := m.containerEngine(target)
+	options.RecordPath = "" // only the controllers update it
+	connector, pool := containers.NewConnector(options), remote.NewPool()
+	return access.Providers{dockermachine.Access{Connector: connector, Objects: m.client}, hostops.NewClient(pool, m.client)}, func() {
+		pool.Close()
+		connector.Close()
+	}
 }

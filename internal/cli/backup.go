@@ -93,6 +93,8 @@ type backupOutput struct {
 	File  string    `json:"file"`
 	Size  int64     `json:"size"` // in bytes
 	Taken time.Time `json:"taken"`
+	// MissingKeys are the clusters whose keys the backup lacks.
+	MissingKeys []backups.MissingKeys `json:"missingKeys,omitempty"`
 }
 
 func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error {
@@ -110,14 +112,16 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 	p := newProgress(t.err, t.now)
 	p.start("Backing up the management cluster")
 	var size int64
+	var missing []backups.MissingKeys
 	restore := "slipway restore %s --key KEY-FILE"
 	if flags.target.kubeconfig != "" {
 		restore = "slipway move --from-file %s --key KEY-FILE"
-		size, err = t.backUpClusters(ctx, flags.target, path, recipients, now)
+		size, missing, err = t.backUpClusters(ctx, flags.target, path, recipients, now)
 	} else {
 		noteOtherKubeconfig(flags.home, p)
 		size, err = backups.Create(ctx, backups.Options{
 			Home: flags.home, Path: path, Recipients: recipients, Version: t.wiring.Version, Now: now, BinariesDir: builtBinaries,
+			KeysChecked: func(found []backups.MissingKeys) { missing = found },
 		})
 	}
 	if err != nil {
@@ -125,12 +129,19 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 		return err
 	}
 	p.done(volumes.Size(size) + ", verified")
+	t.warnOfMissingKeys(missing)
 	if flags.output != formatTable {
-		return flags.output.print(t.out, backupOutput{File: path, Size: size, Taken: now.UTC()})
+		return flags.output.print(t.out, backupOutput{File: path, Size: size, Taken: now.UTC(), MissingKeys: missing})
 	}
 	fmt.Fprintf(t.out, "%s\n", path)
 	p.println("To restore it: %s", shell.Command(restore, path))
 	return nil
+}
+
+func (t *tool) warnOfMissingKeys(all []backups.MissingKeys) {
+	for _, missing := range all {
+		t.warnf("%s", missing)
+	}
 }
 
 // builtBinaries returns the directory of the built binaries. A backup never builds any.
@@ -248,7 +259,8 @@ are more than --keep, after it has verified the new one. It keeps other files in
 slipway status shows the last backup and errors.
 
 When a cluster gets new CAs or keys, a further backup follows within five minutes. It does not count for
---keep, and the next backup replaces it.
+--keep, and the next backup replaces it. While the backups lack a key of a cluster, the last one with that
+key stays too.
 
 Without a folder, print the schedule.`,
 		Example: `  slipway backup schedule /mnt/backups --every 24h --keep 14
@@ -388,6 +400,9 @@ func backupLines(state backups.State, home string, now time.Time) []string {
 	}
 	if result.Warning != "" {
 		lines = append(lines, "problem: "+phrase.OneLine(result.Warning))
+	}
+	for _, missing := range result.MissingKeys {
+		lines = append(lines, "problem: "+phrase.OneLine(missing.String()))
 	}
 	return lines
 }

@@ -37,6 +37,9 @@ func (t *tool) runBackupSchedule(ctx context.Context, home string, api client.Re
 				log.Error(err, "back up the management cluster")
 			case done:
 				log.Info("backed up the management cluster", "file", state.Result.Last, "size", state.Result.LastSize, "warning", state.Result.Warning)
+				for _, missing := range state.Result.MissingKeys {
+					log.Info("the backup is incomplete", "warning", missing.String())
+				}
 			}
 		}
 	})

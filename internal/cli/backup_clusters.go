@@ -14,41 +14,43 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations/management/move"
 	"github.com/slipway-project/slipway/internal/operations/recovery/backupcheck"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
-// backUpClusters writes the clusters of a management cluster without a data directory. It returns the size of the file.
-func (t *tool) backUpClusters(ctx context.Context, target targetFlags, path string, recipients backup.Recipients, now time.Time) (int64, error) {
+// backUpClusters writes the clusters of a management cluster without a data directory. It returns the size of the file, and the keys that it lacks.
+func (t *tool) backUpClusters(ctx context.Context, target targetFlags, path string, recipients backup.Recipients, now time.Time,
+) (int64, []backups.MissingKeys, error) {
 	if err := backup.CheckNewMove(path); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	m, err := t.connect(ctx, target)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	source, err := m.moveClient()
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	objects, err := move.Snapshot(ctx, source)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	if len(objects) == 0 {
-		return 0, errors.New("the management cluster has no clusters, Hosts or classes; check --kubeconfig")
+		return 0, nil, errors.New("the management cluster has no clusters, Hosts or classes; check --kubeconfig")
 	}
 	content := backup.Move{Created: now.UTC(), Slipway: t.wiring.Version, ManagementClusterID: m.id, Backup: true, Objects: objects}
 	if err := backup.CreateMove(path, recipients, content); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	info, err := os.Stat(path)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
-	return info.Size(), nil
+	return info.Size(), backups.FindMissingKeys(objects), nil
 }
 
 // noteOtherKubeconfig keeps a user from backing up only the empty data directory after a pivot.

@@ -23,25 +23,41 @@ type restoreFlags struct {
 	check   bool
 	replace bool
 	output  format
+	parts   partFlags
 }
 
 func (t *tool) restoreCommand() *cobra.Command {
 	var flags restoreFlags
 	command := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Restore the management cluster from a backup",
+		Short: "Restore the management cluster, one cluster or single objects from a backup",
 		Long: `Restore the data directory of a management cluster from a file of slipway backup; then start it with slipway
 up. It manages the running workload clusters again, with the same Machines.
 
 The backup is verified before anything is written. An interrupted restore can be repeated. If the directory
-already has data, you need --replace, which moves the old data to a folder beside the new data.`,
+already has data, you need --replace, which moves the old data to a folder beside the new data.
+
+With --cluster or --object, only that part returns, into the running management cluster. The file may also be
+one of slipway backup --kubeconfig. The command shows a plan and asks. It creates missing objects, and replaces
+existing ones only with --overwrite. Keys return only if they fit the running nodes. A Cluster that gets more
+than Secrets, ConfigMaps and templates stays paused until you resume it.`,
 		Example: `  slipway restore /mnt/backups/before-upgrade.age --key slipway.key
   slipway up --detach
+
+  # one cluster, or one object
+  slipway restore /mnt/backups/before-upgrade.age --key slipway.key --cluster demo
+  slipway restore /mnt/backups/before-upgrade.age --key slipway.key --object secret/demo-ca
 
   # only verify a backup
   slipway restore --check /mnt/backups/before-upgrade.age --key slipway.key`,
 		Args: oneFile("of slipway backup"),
 		RunE: func(command *cobra.Command, arguments []string) error {
+			switch selected, err := flags.selectsParts(command.Flags()); {
+			case err != nil:
+				return err
+			case selected:
+				return t.restoreParts(command.Context(), arguments[0], flags)
+			}
 			return t.restore(command.Context(), arguments[0], flags)
 		},
 	}
@@ -52,6 +68,7 @@ already has data, you need --replace, which moves the old data to a folder besid
 	f.BoolVar(&flags.replace, "replace", false, "replace existing data, and keep a copy of it")
 	_ = command.MarkFlagFilename("key")
 	flags.output.addFlag(command)
+	flags.parts.addFlags(command)
 	return command
 }
 
@@ -63,21 +80,10 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 	if err != nil {
 		return err
 	}
-	p := newProgress(t.err, t.now)
 	if flags.check {
-		p.start("Checking the backup")
-		manifest, err := backups.Check(path, key)
-		if err != nil {
-			p.failed()
-			return err
-		}
-		p.done("")
-		if flags.output != formatTable {
-			return flags.output.print(t.out, manifest)
-		}
-		fmt.Fprintln(t.out, describeBackup(manifest, t.now()))
-		return nil
+		return t.checkBackup(path, key, flags.output)
 	}
+	p := newProgress(t.err, t.now)
 	p.start("Restoring the management cluster")
 	restored, err := backups.Restore(ctx, backups.RestoreOptions{Home: flags.home, Path: path, Key: key, Replace: flags.replace, Now: t.now()})
 	if err != nil {
@@ -107,6 +113,30 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 	}
 	writeMissingBuilds(t.out, builds)
 	fmt.Fprintf(t.out, "\nNext: %s\n", upAgainCommand(flags.home))
+	return nil
+}
+
+func (t *tool) checkBackup(path string, key backup.Key, output format) error {
+	p := newProgress(t.err, t.now)
+	p.start("Checking the backup")
+	saved, err := backups.Check(path, key)
+	if err != nil {
+		p.failed()
+		return err
+	}
+	p.done("")
+	if saved.Unreadable != nil {
+		t.warnf("the keys of its clusters are not checked: %s", saved.Unreadable)
+	}
+	missing := backups.FindMissingKeys(saved.Objects)
+	t.warnOfMissingKeys(missing)
+	if output != formatTable {
+		return output.print(t.out, struct {
+			backup.Manifest
+			MissingKeys []backups.MissingKeys `json:"missingKeys,omitempty"`
+		}{saved.Manifest, missing})
+	}
+	fmt.Fprintln(t.out, describeBackup(saved.Manifest, t.now()))
 	return nil
 }
 

@@ -34,7 +34,7 @@ the kubelet. Running containers survive that.`,
 	flags.addFlags(command)
 	command.Flags().BoolVar(&request.RebuildEtcd, "rebuild-etcd", false, "rebuild the etcd member also without evidence of damage")
 	addTimeoutFlag(command, &request.Timeout, 30*time.Minute, positiveOnly, "fail after this time; the controllers continue")
-	return commandGroup("repair", "Repair a part of a machine without replacing the machine", example, command)
+	return commandGroup("repair", "Repair a part of a machine, or the keys of a cluster", example, command, t.repairKeysCommand())
 }
 
 func (t *tool) repairMachine(ctx context.Context, flags targetFlags, name string, request recovery.Repair) error {

@@ -197,7 +197,7 @@ func TestLostTemplateWithoutClassIsNamed(t *testing.T) {
 	}
 	advisor := remedy.Advisor{Tree: tree, ReadTemplate: func(schema.GroupKind, string) (*unstructured.Unstructured, error) { return nil, nil }}
 	expectText(t, fmt.Sprint(advisor.Explain(clustertree.Of(tree.ControlPlane)).Next),
-		"kubectl create secret generic demo-sa", "--from-file=tls.crt=pki/sa.pub --from-file=tls.key=pki/sa.key", "!DockerMachineTemplate")
+		"slipway repair keys demo", "slipway restore FILE --key KEY-FILE --object secret/demo-sa", "!DockerMachineTemplate")
 }
 
 // Commands print the message without the guards of slipway why.

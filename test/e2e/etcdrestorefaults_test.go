@@ -25,6 +25,7 @@ func TestSnapshotRestore(t *testing.T) {
 	m.startForeground()
 	m.waitUntilReady()
 	r := newRestoreTest(m, m.folderStore(), 1, "--kubernetes-version", talkFrom)
+	r.stage("lost keys", r.testLostKeys)
 	snapshot := r.snapshot()
 	m.mustKubectl("", "scale", "machinedeployment", "demo-workers", "--replicas=2")
 	r.workers = 2

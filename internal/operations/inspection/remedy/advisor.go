@@ -110,7 +110,7 @@ var advisersByOutcome = map[string]adviser{
 	"VersionDowngrade": Advisor.forWrongField, "NetworkDiffers": Advisor.forWrongField, "VersionSkipped": Advisor.forWrongField,
 	"SurgeNeeded": Advisor.forWrongField, "TooManyReplicas": Advisor.forWrongField,
 
-	"CertificateMissing": Advisor.forLostKeys, "InvalidCertificate": Advisor.forSecret, "KubeconfigMissing": Advisor.forSecret,
+	"CertificateMissing": Advisor.forLostKeys, "InvalidCertificate": Advisor.forLostKeys, "KubeconfigMissing": Advisor.forSecret,
 	"InvalidKubeconfig": Advisor.forSecret, "KubeconfigNotRenewable": Advisor.forSecret,
 }
 
@@ -269,6 +269,11 @@ func (a Advisor) forDeletedReference(cause diagnosis.Problem) []Suggestion {
 			deleteMachine(cause.GetNamespace(), cause.GetName())}
 	} else if cause.Kind == clustertree.MachineKind.Kind {
 		return []Suggestion{advice("the infrastructure of the Machine was deleted; replace the Machine:"), deleteMachine(cause.GetNamespace(), cause.GetName())}
+	}
+	if awaited := cause.Outcome.Awaited; awaited.Name != "" {
+		object := strings.ToLower(awaited.Kind) + "/" + awaited.Name
+		return []Suggestion{advice("delete the Cluster, or take the deleted object from a management backup:"),
+			run("slipway restore FILE --key KEY-FILE --object %s%s --overwrite", object, operations.NamespaceFlag(cause.GetNamespace()))}
 	}
 	return []Suggestion{advice("restore the deleted object that it refers to, or delete the Cluster")}
 }

@@ -3,12 +3,15 @@
 package remedy
 
 import (
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clusters/machineimage"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -24,30 +27,30 @@ func (a Advisor) forSecret(cause diagnosis.Problem) []Suggestion {
 	}
 }
 
-// forLostKeys creates the Secret from the copy on a machine.
-func (a Advisor) forLostKeys(cause diagnosis.Problem) []Suggestion {
+// forLostKeys offers the copies of a key that is missing or wrong: on the machines, and in a backup.
+func (a Advisor) forLostKeys(cause diagnosis.Problem) (steps []Suggestion) {
 	cluster, name, namespace := a.Tree.Cluster, cause.Outcome.Awaited.Name, operations.NamespaceFlag(cause.GetNamespace())
-	for _, purpose := range credentials.Purposes() {
-		if cluster == nil || !lifecycle.HasRun(cluster) || name != credentials.SecretName(cluster.Name, purpose) || a.isOfExternalEtcd(purpose) {
-			continue
-		}
-		cert, key := credentials.FilesOnMachines(purpose)
-		create := run("kubectl create secret generic %s%s --type=cluster.x-k8s.io/secret --from-file=tls.crt=pki/%s --from-file=tls.key=pki/%s",
-			name, namespace, cert, key)
-		first := "copy the folder pki from a control-plane machine, and create the Secret"
-		if purpose == credentials.ServiceAccount {
-			first += "; add --from-file=encryption.yaml=pki/slipway-encryption.yaml if that file exists"
-		}
-		return []Suggestion{advice(first + ":"), create, run("kubectl label secret %s%s %s", name, namespace, clusterv1.ClusterNameLabel+"="+cluster.Name)}
+	if cluster == nil || !lifecycle.HasRun(cluster) {
+		return a.forSecret(cause)
 	}
-	return a.forSecret(cause)
+	var overwrite shell.Words
+	if cause.Outcome.Reason == "InvalidCertificate" || name == "" {
+		overwrite = " --overwrite"
+	}
+	if name == "" { // only the entry with the key for Secrets is lost
+		name = hardening.SecretName(cluster.Name)
+	}
+	if slices.ContainsFunc(a.Tree.Machines, a.offersKeys) {
+		steps = append(steps, advice("fetch the keys from a control-plane machine:"), run("slipway repair keys %s%s%s", cluster.Name, namespace, overwrite))
+	} else {
+		steps = append(steps, advice("copy the files from a control-plane machine, as docs/guides/troubleshooting.md shows"))
+	}
+	return append(steps, advice("or take the Secret from a management backup:"),
+		run("slipway restore FILE --key KEY-FILE --object %s%s%s", "secret/"+name, namespace, overwrite))
 }
 
-// isOfExternalEtcd is true for a CA whose key no control-plane machine has.
-func (a Advisor) isOfExternalEtcd(purpose credentials.Purpose) bool {
-	if a.Tree.ControlPlane == nil || purpose != credentials.EtcdCA {
-		return false
-	}
-	_, external, _ := unstructured.NestedFieldNoCopy(a.Tree.ControlPlane.Object, "spec", "kubeadmConfigSpec", "clusterConfiguration", "etcd", "external")
-	return external
+// offersKeys reports whether Slipway can read the files of a control-plane machine.
+func (a Advisor) offersKeys(machine clusterv1.Machine) bool {
+	infra := a.Tree.InfraMachines[machine.Name]
+	return machines.IsControlPlane(&machine) && infra != nil && (a.Tree.HostOf(machine.Name) != "" || machineimage.UsesContainers(clustertree.Of(infra)))
 }

@@ -12,4 +12,6 @@
 //	remove   the originals are deleted, without their finalizers
 //
 // The marks on the two roots are the only state, so another process can continue a move or, before the commit, roll it back.
+//
+// The files restore*.go use the same graph and copies to bring a part of a backup into a running management cluster.
 package move
