@@ -32,7 +32,7 @@ func TestPlanWarnsOfValidChangesThatCost(t *testing.T) {
 		want   string // a regular expression for the losses and the warnings
 	}{
 		{"another group", func(c *clusterFile) { c.groups += ", {class: worker, name: new, replicas: 1}" }, `^\[\] \[\]$`},
-		{"a removed group", func(c *clusterFile) { c.groups = web }, `^\[\] \[\]$`},
+		{"a removed group", func(c *clusterFile) { c.groups = web }, `^\[Cluster default/prod: the group db is deleted with 1 worker.\] \[\]$`},
 		{"a renamed group", func(c *clusterFile) { c.groups = strings.Replace(c.groups, "db", "sql", 1) }, "workers of db are deleted before the workers of sql run"},
 		{"a lost annotation", func(c *clusterFile) { c.annotations = "" }, `^\[Cluster default/prod: the protection from deletion ends`},
 		{"a pinned group", func(c *clusterFile) { c.version, c.groups = "v1.37.3", dbWith("version: v1.36.8") },

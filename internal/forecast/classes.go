@@ -138,7 +138,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		return forecast, err
 	}
 	simulator.visible = visible
-	protected := simulator.protections()
+	protected, had := simulator.protections(), simulator.assets()
 	var newClusters []*unstructured.Unstructured // they belong to no wave
 	for _, dryRun := range options.DryRuns {
 		if dryRun.Before == nil && dryRun.After.GetKind() == clusterv1.ClusterKind {
@@ -187,6 +187,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.rest.Losses = append(simulator.workerLosses(simulator.machineObjects()), forecast.rest.Losses...)
 	forecast.rest.addSettings(ctx, options)
+	simulator.addShrinkage(&forecast.rest, had, options.DryRuns, forecast.Effects)
 	simulator.addSettingRemarks(&forecast.rest, options.DryRuns)
 	if err := simulator.addDeletions(ctx, &forecast.rest, options.Source); err != nil {
 		return forecast, err
@@ -206,14 +207,16 @@ func (f *ClassForecast) finishRollouts() {
 	}
 }
 
-// namespacesWith returns the namespaces of some objects, of the applied settings, and of the deletions.
+// namespacesWith returns the namespaces of some objects, of the applied settings, of other changes that can cause losses, and of the deletions.
 func (o ForecastOptions) namespacesWith(objects []types.NamespacedName) []string {
 	namespaces := map[string]bool{}
 	for _, key := range objects {
 		namespaces[key.Namespace] = true
 	}
 	for _, dryRun := range o.DryRuns {
-		if dryRun.After.GetKind() == settings.Kind.Kind {
+		group := dryRun.After.GroupVersionKind().Group
+		isOurs := strings.HasSuffix(group, clusterGroup) || strings.HasSuffix(group, ".slipway.dev")
+		if dryRun.After.GetKind() == settings.Kind.Kind || isOurs && dryRun.Before != nil && !isUnchanged(dryRun) {
 			namespaces[dryRun.After.GetNamespace()] = true
 		}
 	}

@@ -21,6 +21,7 @@ import (
 
 // playedCluster is an effect that holds for all Clusters with the same fingerprint.
 type playedCluster struct {
+	cluster types.NamespacedName
 	effect  ClusterEffect
 	objects topologyObjects
 }
@@ -28,6 +29,7 @@ type playedCluster struct {
 // classEffects simulates one of the Clusters that differ only in their identities, unless inFull is set.
 func (s *Simulator) classEffects(ctx context.Context, clusters []types.NamespacedName, inFull bool) ([]ClusterEffect, error) {
 	effects, played, objects := []ClusterEffect{}, map[string]playedCluster{}, s.objectsByCluster()
+	s.simulatedAs = map[types.NamespacedName]types.NamespacedName{}
 	uniform := map[types.NamespacedName]bool{}
 	for _, stored := range s.Store.All(schema.GroupKind{Group: clusterGroup, Kind: clusterv1.ClusterClassKind}) {
 		class, ok := s.Store.Typed(stored).(*clusterv1.ClusterClass)
@@ -39,7 +41,7 @@ func (s *Simulator) classEffects(ctx context.Context, clusters []types.Namespace
 			fingerprint = objects[key].fingerprint(cluster)
 		}
 		if model, found := played[fingerprint]; found {
-			effects = append(effects, model.effectOn(key, objects[key]))
+			effects, s.simulatedAs[key] = append(effects, model.effectOn(key, objects[key])), model.cluster
 			continue
 		}
 		effect, err := s.classEffect(ctx, key)
@@ -47,7 +49,7 @@ func (s *Simulator) classEffects(ctx context.Context, clusters []types.Namespace
 			return nil, err
 		}
 		if fingerprint != "" && s.holdsForEquals(effect, objects[key]) {
-			played[fingerprint] = playedCluster{effect, objects[key]}
+			played[fingerprint] = playedCluster{key, effect, objects[key]}
 		}
 		effects = append(effects, effect)
 	}

@@ -14,7 +14,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
@@ -52,8 +54,10 @@ type ForecastOptions struct {
 
 // Forecast describes the effects of an apply.
 type Forecast struct {
-	// Losses name the data, releases, add-ons and addresses that the change takes away.
+	// Losses name the data, releases, add-ons, workers, redundancy, addresses and backups that the change takes away.
 	Losses []string `json:"losses,omitempty"`
+	// Shrinkage is a part of the Losses, for commands that name the others themselves.
+	Shrinkage Shrinkage `json:"-"`
 	// Changes are the changes by the apply itself, in the order of the applied objects.
 	Changes []Change `json:"changes"`
 	// Settings are the values that running Clusters get or lose, and then those of the files that are kept, overridden or without effect.
@@ -77,6 +81,9 @@ type Forecast struct {
 	IncompleteReason string `json:"unrest,omitempty"`
 	// Hosts are the hosts that would be created.
 	Hosts []Host `json:"-"`
+	// DeletedMachines are the names of the Machines that would be deleted. NewMachines counts the Machines that are new at the end.
+	DeletedMachines []string `json:"-"`
+	NewMachines     int      `json:"-"`
 }
 
 // maxActions limits the actions of a forecast that does not settle. A loop shows within that many.
@@ -122,7 +129,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	if err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
-	protected := simulator.protections()
+	protected, had := simulator.protections(), simulator.assets()
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)
 	}
@@ -148,24 +155,46 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Losses = append(simulator.workerLosses(before), forecast.Losses...)
+	simulator.addShrinkage(&forecast, had, options.DryRuns, nil)
+	forecast.DeletedMachines, forecast.NewMachines = turnover(before, simulator.machineObjects())
 	forgetGrownClusters(stranded, before, simulator.machineObjects())
 	forecast.StuckDrains = drainWarnings(forecast.Ways, stranded)
 	forecast.Warnings = slices.Concat(forecast.Warnings, simulator.clusterWarnings(options.DryRuns), forecast.StuckDrains)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
 	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)
-	if reason != "" {
-		forecast.IncompleteReason = reason
-		if more := len(forecast.Actions) - maxActions; more > 0 {
-			forecast.Actions = forecast.Actions[:maxActions]
-			forecast.IncompleteReason += fmt.Sprintf(". The first %d actions are shown, %d more are not", maxActions, more)
-		}
-	}
+	forecast.markIncomplete(reason)
 	if err := simulator.addDeletions(ctx, &forecast, options.Source); err != nil {
 		return forecast, err
 	}
 	err = simulator.forecastCharts(ctx, options, nil, &forecast)
 	return forecast, err
+}
+
+// markIncomplete does nothing without a reason.
+func (f *Forecast) markIncomplete(reason string) {
+	f.IncompleteReason = reason
+	if more := len(f.Actions) - maxActions; reason != "" && more > 0 {
+		f.Actions = f.Actions[:maxActions]
+		f.IncompleteReason += fmt.Sprintf(". The first %d actions are shown, %d more are not", maxActions, more)
+	}
+}
+
+// turnover leaves out the Machines whose deletion had begun.
+func turnover(before, after []*clusterv1.Machine) (deleted []string, created int) {
+	remaining := map[types.UID]bool{}
+	for _, machine := range after {
+		if machine.DeletionTimestamp == nil {
+			remaining[machine.UID] = true
+		}
+	}
+	for _, machine := range before {
+		if machine.DeletionTimestamp == nil && !remaining[machine.UID] {
+			deleted = append(deleted, machine.Name)
+		}
+		delete(remaining, machine.UID)
+	}
+	return deleted, len(remaining)
 }
 
 // completeSource adds the kinds and namespaces of the applied and pruned objects.

@@ -28,7 +28,7 @@ func TestLossOfAllWorkersOfAClass(t *testing.T) {
 		"[{class: worker, name: c}]": lostForAWhile,
 		"[]":                         lostWorkers,
 		"[{class: worker, name: a, replicas: 0}, {class: worker, name: b, replicas: 0}]": lostWorkers,
-		"[{class: worker, name: b}, {class: worker, name: c}]":                           "",
+		"[{class: worker, name: b}, {class: worker, name: c}]":                           "the group a is deleted",
 	} {
 		options := forecastOptions(t, s, workloadConnections{s})
 		options.Controllers = s.options.Controllers
@@ -59,7 +59,7 @@ func TestLossOfAllWorkersWithoutAClass(t *testing.T) {
 	}{
 		{[]DryRunResult{emptied}, lostWorkers},
 		{[]DryRunResult{emptied, other}, lostForAWhile},
-		{[]DryRunResult{emptied, open}, ""},
+		{[]DryRunResult{emptied, open}, "demo-workers shrinks from 1 to 0 workers"},
 		{[]DryRunResult{s.dryRunOf(kind, set("2020-01-01T00:00:00Z", "spec", "rollout", "after")), other}, ""},
 	} {
 		options := forecastOptions(t, s, workloadConnections{s})

@@ -56,10 +56,12 @@ func objectName(object *unstructured.Unstructured) string {
 	return displayName(object.GetKind(), client.ObjectKeyFromObject(object))
 }
 
-// prunedKinds returns the kinds that a copy needs for the deletions, and for Clusters that may leave a policy. Policies for snapshots use Secrets.
+// prunedKinds returns the kinds that a copy needs for the deletions, for Clusters that may leave a policy, and for changed policies.
+// Policies for snapshots use Secrets.
 func (o ForecastOptions) prunedKinds() (kinds []schema.GroupKind) {
 	if slices.ContainsFunc(o.DryRuns, func(run DryRunResult) bool {
-		return run.Before != nil && isKind(run.After, clusterGroupKind) && !maps.Equal(run.Before.GetLabels(), run.After.GetLabels())
+		relabeled := run.Before != nil && isKind(run.After, clusterGroupKind) && !maps.Equal(run.Before.GetLabels(), run.After.GetLabels())
+		return relabeled || isKind(run.After, snapshotPolicyKind.GroupKind()) || run.Before != nil && isKind(run.After, secretKind.GroupKind())
 	}) {
 		kinds = append(kinds, snapshotPolicyKind.GroupKind())
 	}

@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
@@ -28,12 +27,7 @@ type protectedBy struct {
 }
 
 func (s *Simulator) protections() map[types.NamespacedName]protectedBy {
-	var ofSnapshots []etcdv1.EtcdSnapshotPolicy
-	for _, object := range s.Store.All(snapshotPolicyKind.GroupKind()) {
-		if policy := (etcdv1.EtcdSnapshotPolicy{}); fromUnstructured(object, &policy) {
-			ofSnapshots = append(ofSnapshots, policy)
-		}
-	}
+	ofSnapshots := s.snapshotPolicies()
 	all, ofVolumes, ofWindows := map[types.NamespacedName]protectedBy{}, s.volumePolicies(), s.policies()
 	for _, cluster := range s.clusterObjects() {
 		by := protectedBy{annotation: protection.Protected(cluster)}

@@ -51,14 +51,16 @@ type byCluster struct {
 	clusters map[string][]string
 }
 
-func (b *byCluster) add(cluster *clusterv1.Cluster, text string) {
+func (b *byCluster) add(cluster *clusterv1.Cluster, texts ...string) {
 	if b.clusters == nil {
 		b.clusters = map[string][]string{}
 	}
-	if b.clusters[text] == nil {
-		b.texts = append(b.texts, text)
+	for _, text := range texts {
+		if b.clusters[text] == nil {
+			b.texts = append(b.texts, text)
+		}
+		b.clusters[text] = append(b.clusters[text], cluster.Namespace+"/"+cluster.Name)
 	}
-	b.clusters[text] = append(b.clusters[text], cluster.Namespace+"/"+cluster.Name)
 }
 
 func (b *byCluster) lines() (lines []string) {

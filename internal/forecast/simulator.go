@@ -90,6 +90,8 @@ type Simulator struct {
 	chartsHidden, settingsHidden bool
 	// changedSettings are the Clusters, as namespace/name, whose settings a forecast changes.
 	changedSettings []string
+	// simulatedAs has the equal Cluster that a forecast of classes has simulated instead of another.
+	simulatedAs map[types.NamespacedName]types.NamespacedName
 	// idle is true if the last round of Run changed nothing.
 	idle bool
 	// reconcileCount counts the reconciles of all controllers.

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+)
+
+// Shrinkage has the losses that a comparison of each Cluster before and after a change shows, whichever object causes them.
+type Shrinkage struct {
+	Workers, Redundancy, Addresses, Backups []string
+}
+
+// addShrinkage runs after the controllers. effects are those of a forecast of classes, which deletes no Machine and simulates only one of
+// several equal Clusters.
+func (s *Simulator) addShrinkage(f *Forecast, before map[client.ObjectKey]*assets, dryRuns []DryRunResult, effects []ClusterEffect) {
+	after, replaced, secrets := s.assets(), map[string][]string{}, s.replacedSecrets(dryRuns)
+	for _, effect := range effects {
+		replaced[effect.Cluster] = effect.Machines
+	}
+	var workers, redundancy, addresses, backups byCluster
+	for _, cluster := range s.clusterObjects() {
+		key := client.ObjectKeyFromObject(cluster)
+		had, has := before[key], after[key]
+		if had == nil || has == nil {
+			continue
+		}
+		if model := after[s.simulatedAs[key]]; model != nil {
+			has.follow(model)
+		}
+		workers.add(cluster, fewerWorkers(had, has, s.pruned.names)...)
+		redundancy.add(cluster, lessRedundancy(had, has)...)
+		addresses.add(cluster, slices.Concat(fewerAddresses(had, has), leavingServers(had, has, replaced[key.String()]))...)
+		backups.add(cluster, weakerBackups(key, had, has, secrets)...)
+	}
+	f.Shrinkage = Shrinkage{workers.lines(), redundancy.lines(), addresses.lines(), backups.lines()}
+	f.Losses = slices.Concat(f.Losses, f.Shrinkage.Workers, f.Shrinkage.Redundancy, f.Shrinkage.Addresses, f.Shrinkage.Backups)
+}
+
+// title is the same for the Clusters of a fleet, so that they share a line.
+func (g *groupAssets) title() string {
+	if g.inTopology != (topology.Group{}) {
+		return "the group " + g.inTopology.Name
+	}
+	return g.object
+}
+
+func (a *assets) sortedWorkers() []groupKey {
+	return slices.SortedFunc(maps.Keys(a.workers), func(x, y groupKey) int { return cmp.Or(cmp.Compare(x.name, y.name), cmp.Compare(x.kind, y.kind)) })
+}
+
+// shrinksTo is false for a lower number that only cancels machines that never ran.
+func (g *groupAssets) shrinksTo(next *groupAssets) bool {
+	return next.replicas < min(g.replicas, g.running)
+}
+
+// fewerWorkers leaves out the pruned groups, whose losses are named with their Machines.
+func fewerWorkers(had, has *assets, pruned sets.Set[string]) (lost []string) {
+	for _, key := range had.sortedWorkers() {
+		old, next := had.workers[key], has.workers[key]
+		if next == nil {
+			if !pruned.Has(old.object) || !old.hasMachines {
+				lost = append(lost, fmt.Sprintf("%s is deleted with %s.", old.title(), counted(old.running, "worker")))
+			}
+			continue
+		}
+		if old.shrinksTo(next) {
+			lost = append(lost, fmt.Sprintf("%s shrinks from %d to %s.", old.title(), old.replicas, counted(next.replicas, "worker")))
+		}
+		switch {
+		case old.most == nil:
+		case next.most == nil && next.replicas < *old.most:
+			lost = append(lost, fmt.Sprintf("%s no longer grows by autoscaling, which allowed %s.", old.title(), counted(*old.most, "worker")))
+		case next.most != nil && (*next.most < *old.most || *next.least < *old.least):
+			lost = append(lost, fmt.Sprintf("the autoscaler keeps %s at %d to %d workers, instead of %d to %d.",
+				old.title(), *next.least, *next.most, *old.least, *old.most))
+		}
+	}
+	return lost
+}
+
+func lessRedundancy(had, has *assets) (lost []string) {
+	const noRepairs = " loses its health check, so its failed machines are no longer replaced."
+	if old, next := &had.controlPlane, &has.controlPlane; next.object != "" && old.shrinksTo(next) {
+		effect := "its API then stops with any one of them"
+		if next.replicas <= 1 {
+			effect = "nothing takes over if that fails"
+		} else if tolerated := (next.replicas - 1) / 2; tolerated > 0 {
+			effect = fmt.Sprintf("etcd on them then survives the loss of %d", tolerated)
+		}
+		lost = append(lost, fmt.Sprintf("the control plane shrinks from %d to %s; %s.", old.replicas, counted(next.replicas, "machine"), effect))
+	}
+	losesCheck := func(old, next *groupAssets) bool {
+		return old.checked && next != nil && next.hasMachines && !next.checked
+	}
+	if losesCheck(&had.controlPlane, &has.controlPlane) {
+		lost = append(lost, "the control plane"+noRepairs)
+	}
+	for _, key := range had.sortedWorkers() {
+		if losesCheck(had.workers[key], has.workers[key]) {
+			lost = append(lost, had.workers[key].title()+noRepairs)
+		}
+	}
+	return lost
+}
+
+// fewerAddresses leaves the end of the add-on, and the Services that use an address, to SettingLosses.
+func fewerAddresses(had, has *assets) (lost []string) {
+	if names := onlyIn(had.certNames, has.certNames); len(names) > 0 && has.controlPlane.object != "" {
+		lost = append(lost, fmt.Sprintf("the certificate of the API no longer lists %s, so clients cannot connect there.", plan.JoinFirst(names, namesShown, ", ")))
+	}
+	old, _ := addons.ParseRanges(had.pool)
+	next, invalid := addons.ParseRanges(has.pool) // without valid addresses, the controller keeps the pool
+	if invalid == nil && slices.ContainsFunc(old, func(part addons.Range) bool { return !containsRange(next, part) }) {
+		lost = append(lost, fmt.Sprintf("the load balancer gives up addresses of %s, and then has %s.", had.pool, has.pool))
+	}
+	return lost
+}
+
+// containsRange also accepts several ranges that adjoin.
+func containsRange(ranges []addons.Range, part addons.Range) bool {
+	for {
+		at := slices.IndexFunc(ranges, func(r addons.Range) bool { return r.Overlaps(addons.Range{First: part.First, Last: part.First}) })
+		if at < 0 || !ranges[at].Last.Less(part.Last) {
+			return at >= 0
+		}
+		part.First = ranges[at].Last.Next()
+	}
+}
+
+// leavingServers names the addresses that others may know: the public ones, and the private ones that lead to Services or to the API.
+// A replaced Machine counts, because its successor can get another Host.
+func leavingServers(had, has *assets, replaced []string) (lost []string) {
+	byUse := map[string][]string{}
+	for _, old := range had.servers {
+		forAPI := old.controlPlane && had.endpointType == hostsv1.EndpointName
+		stays := slices.ContainsFunc(has.servers, func(next server) bool { return next.address == old.address && (next.controlPlane || !forAPI) })
+		if stays && !slices.Contains(replaced, old.machine) || !old.address.IsValid() {
+			continue
+		}
+		var of []string
+		if forAPI {
+			of = append(of, "the API")
+		}
+		if had.onNodeAddresses {
+			of = append(of, "Services")
+		}
+		use := "the cluster"
+		if len(of) > 0 {
+			use = strings.Join(of, " and ")
+		} else if !isPublic(old.address) {
+			continue
+		}
+		verb := "will"
+		if stays {
+			verb = "may"
+		}
+		use = verb + " no longer lead to " + use
+		byUse[use] = append(byUse[use], fmt.Sprintf("%s (Host %s)", old.address, old.host))
+	}
+	for _, use := range slices.Sorted(maps.Keys(byUse)) {
+		slices.Sort(byUse[use])
+		lost = append(lost, fmt.Sprintf("%s %s; check DNS records and the firewalls of other systems.", plan.JoinFirst(byUse[use], 10, ", "), use))
+	}
+	return lost
+}
+
+func onlyIn(list, other []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(item string) bool { return slices.Contains(other, item) })
+}
+
+func counted(number int32, noun string) string {
+	if number != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(number, " ", noun)
+}
