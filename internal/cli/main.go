@@ -26,10 +26,11 @@ const (
 	exitFailed  = 1
 	exitUsage   = 2
 	exitBlocked = 3
+	exitLosses  = 4
 )
 
-// Main runs the command line and returns the exit code: 0, 1 for a failure, 2 for a wrong command line, or 3 for a
-// blocked plan with --fail-if-blocked.
+// Main runs the command line and returns the exit code: 0, 1 for a failure, 2 for a wrong command line, 3 for a
+// blocked plan with --fail-if-blocked, or 4 for losses with --fail-on-losses.
 func Main(ctx context.Context, wiring Wiring) int {
 	t := &tool{wiring: wiring, out: os.Stdout, err: os.Stderr, now: time.Now}
 	return t.run(ctx, os.Args[1:])
@@ -83,6 +84,9 @@ func (t *tool) reportError(command *cobra.Command, err error) int {
 	}
 	if errors.Is(err, errBlocked) {
 		return exitBlocked
+	}
+	if errors.Is(err, errLosses) {
+		return exitLosses
 	}
 	return exitFailed
 }

@@ -32,6 +32,7 @@ type planFlags struct {
 	pruneFields    bool
 	showValues     bool
 	failIfBlocked  bool
+	failOnLosses   bool
 	output         format
 	timeout        time.Duration
 }
@@ -45,9 +46,9 @@ func (t *tool) planCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "plan -f FILE...",
 		Short: "Show the effects of applying files, without applying them",
-		Long: `Show the effects of applying files: the changed fields, then the machines that would be created, updated and
-deleted, in order and with reasons, and the final state or the problem that prevents it. For a changed
-ClusterClass or one of its templates, and for Clusters that get another class, it shows the effects on
+		Long: `Show the effects of applying files: the losses, the changed fields, then the machines that would be created,
+updated and deleted, in order and with reasons, and the final state or the problem that prevents it. For a
+changed ClusterClass or one of its templates, and for Clusters that get another class, it shows the effects on
 each Cluster instead. To carry out the plan, pass the same files to slipway apply.
 
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
@@ -65,8 +66,8 @@ and fields that only the earlier files have are deleted, and the new files take 
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
-  # in a pipeline: exit code 3 if the change would be blocked
-  slipway plan -f upgrade.yaml --fail-if-blocked
+  # in a pipeline: exit code 3 if the change would be blocked, and 4 if it has losses
+  slipway plan -f upgrade.yaml --fail-if-blocked --fail-on-losses
 
   # in a review: also the losses of the objects that a commit removes
   slipway plan -R -f clusters --base ../main/clusters
@@ -103,6 +104,7 @@ func (flags *planFlags) addFlags(command *cobra.Command, timeoutName string) {
 	f.BoolVar(&flags.showValues, "show-values", false, "show values that may be secret, such as variables of classes; never the data of Secrets")
 	addLimitFlag(command, &flags.timeout, timeoutName, defaultPlanTimeout, zeroAllowed, "end the simulation after this time, with a partial result; 0: no limit")
 	addFailIfBlockedFlag(command, &flags.failIfBlocked)
+	f.BoolVar(&flags.failOnLosses, "fail-on-losses", false, "exit with code 4 and write nothing if the plan has losses, such as of workers, addresses or backups")
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
 }
 
@@ -166,10 +168,10 @@ func (t *tool) showForecast(predicted forecast.Forecast, flags planFlags) (err e
 			t.printNote("--show-values shows the hidden values, except the data of Secrets.")
 		}
 	}
-	if err != nil || !flags.failIfBlocked {
+	if err != nil {
 		return err
 	}
-	return checkForecast(predicted)
+	return flags.check(predicted)
 }
 
 func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner {

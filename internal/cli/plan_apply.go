@@ -74,8 +74,8 @@ another tool owns, add --force-conflicts. Removing an object from the files does
   slipway get manifest demo > demo.yaml
   slipway apply -f demo.yaml --wait
 
-  # in a pipeline: apply nothing if the change would be blocked
-  slipway apply -f clusters/ --yes --fail-if-blocked --wait=30m`,
+  # in a pipeline: apply nothing if the change would be blocked, or has losses
+  slipway apply -f clusters/ --yes --fail-if-blocked --fail-on-losses --wait=30m`,
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
 			if flags.hasNoFiles() {

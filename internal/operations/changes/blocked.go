@@ -13,6 +13,14 @@ import (
 // NeedsPerson reports whether an outcome remains until somebody changes an object.
 func NeedsPerson(outcome string) bool { return outcome == string(plan.Blocked) || outcome == "Failed" }
 
+// Losses returns the losses for which a pipeline stops. Files that change nothing only show the remaining work of an accepted change.
+func Losses(predicted forecast.Forecast) []string {
+	if !slices.ContainsFunc(predicted.Changes, func(change forecast.Change) bool { return change.Any() || change.Refused }) {
+		return nil
+	}
+	return predicted.Losses
+}
+
 // BlockedObjects returns the objects at which a change would stop.
 func BlockedObjects(predicted forecast.Forecast) []string {
 	var objects []string
