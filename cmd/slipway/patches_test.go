@@ -42,7 +42,7 @@ func testMaintenanceWindows(f *testManagement) {
 	})
 	const override = "slipway maintenance override memory"
 	date := opening.Format(time.DateOnly)
-	expect(0, "rollout restart md/memory-workers", date, override)
+	expect(0, "rollout restart md/memory-workers", "drain and delete 4 Machines (memory-workers-", date, override)
 	f.waitUntil("held", func() string {
 		if found := conditions.Find(f.cluster().Status.Conditions, clusterv1.RollingOutCondition); found == nil || !windows.IsHold(found.Reason) {
 			return fmt.Sprint(found)
@@ -53,7 +53,9 @@ func testMaintenanceWindows(f *testManagement) {
 	expect(0, "why md/memory-workers", date, override)
 	expect(0, "describe cluster memory", "Maintenance window", date)
 	expect(0, "plan -f policy.yaml --fail-if-blocked", "wait for the window", date, "delete Machine", override)
-	expect(0, "maintenance override memory --for 1h", "an override allows")
+	expect(0, "rollout pause cluster/memory")
+	expect(0, "rollout resume cluster/memory", "drain and delete 4 Machines", "is resumed")
+	expect(0, "maintenance override memory --for 1h", "starts all work that waits", "drain and delete 4 Machines", "and create 4", "an override allows")
 	expect(0, "rollout status md/memory-workers --timeout 1h", "is complete")
 	expect(0, "maintenance override memory --end", date)
 	if err := f.client.Delete(f.Context(), policy); err != nil {

@@ -41,7 +41,8 @@ func (t *tool) rotateAuthoritiesCommand() *cobra.Command {
 		Short: "Replace the certificate authorities of a cluster",
 		Long: `Replace the certificate authorities of a cluster (Kubernetes, etcd, front proxy) and its service account key,
 while its API keeps answering. The controllers replace each control-plane machine three times and each worker
-twice. A rotation can be paused with its Cluster, but not undone.
+twice. A rotation can be paused with its Cluster, but not undone. The command prints the steps first, and at a
+terminal gives you ten seconds to press Ctrl-C.
 
 All earlier kubeconfigs, client certificates and service account tokens stop working. Pods get new tokens. Get a
 new kubeconfig once the first machine is being replaced: it works during the rotation and afterwards.
@@ -82,12 +83,12 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 			fmt.Fprintf(t.err, "%s, in each round of replacements.\n", moves)
 		}
 	}
-	key, p, began := client.ObjectKeyFromObject(cluster), newProgress(t.err, t.now), t.now()
-	request, started, err := rotating.Request(ctx, m.client, key, began, flags.dryRun)
+	key, p := client.ObjectKeyFromObject(cluster), newProgress(t.err, t.now)
+	request, starts, err := rotating.Request(ctx, m.client, key, t.now(), true)
 	if err != nil {
 		return err
 	}
-	if !started {
+	if !starts {
 		p.println("A CA rotation of Cluster %s is already in progress.", key)
 	}
 	for _, note := range rotating.ManualTasks(tree) {
@@ -104,23 +105,46 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	if flags.dryRun {
 		return writeTable(t.out, rotationRows(tree))
 	}
-	kubeconfig := shell.Command("slipway get kubeconfig %s%s", name, operations.NamespaceFlag(key.Namespace))
+	if starts {
+		p.println("The rotation of Cluster %s cannot be undone, and has these steps:", key)
+		if err := writeTable(t.err, rotationRows(tree)); err != nil {
+			return err
+		}
+	}
 	p.println("Earlier kubeconfigs stop working in step 3 of %d. Once the first machine is being replaced, get a new one with: %s",
-		len(authorities.Steps()), kubeconfig)
+		len(authorities.Steps()), kubeconfigCommand(key))
 	p.println("Earlier management backups lose their access too. A backup schedule makes a new one by itself; without one, run slipway backup FILE afterwards.")
-	if flags.wait == 0 {
-		p.println("The controllers rotate the CAs; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", name,
+	if starts {
+		if err := t.pauseAtTerminal(ctx, "rotation", "keep the CAs"); err != nil {
+			return err
+		}
+		if request, _, err = rotating.Request(ctx, m.client, key, t.now(), false); err != nil {
+			return err
+		}
+	}
+	return t.followRotation(ctx, m, key, request, flags.wait)
+}
+
+func (t *tool) followRotation(ctx context.Context, m *managementCluster, key client.ObjectKey, request string, wait time.Duration) error {
+	p, began := newProgress(t.err, t.now), t.now()
+	if wait == 0 {
+		p.println("The controllers rotate the CAs; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", key.Name,
 			operations.NamespaceFlag(key.Namespace)))
 		return nil
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
-		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new CAs", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
+		key: key, timeout: wait, operation: "rotation", targetState: "ready with new CAs", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
 		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotating.Steps(tree.Cluster, request) }, planned: true,
 	}, p); err != nil {
 		return err
 	}
-	p.println("Cluster %s has new CAs after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
+	p.println("Cluster %s has new CAs after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)),
+		kubeconfigCommand(key))
 	return nil
+}
+
+func kubeconfigCommand(key client.ObjectKey) string {
+	return shell.Command("slipway get kubeconfig %s%s", key.Name, operations.NamespaceFlag(key.Namespace))
 }
 
 // ownKubeconfigWarning is for a cluster that manages itself, whose new kubeconfig can be read only with one that still works.

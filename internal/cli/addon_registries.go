@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/machines/features"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/addons/delivering"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -59,6 +60,10 @@ in the ClusterSettings does the same.`,
 }
 
 func (t *tool) setRegistries(ctx context.Context, call deliveryCall, settings delivering.Registries, result string) error {
+	if present := effective.Of(call.cluster).RegistriesSecret.Value; present != "" {
+		t.printNote("the machines of Cluster %s give up the mirrors, CAs and credentials that Secret %s has now; pulls that need them fail unless "+
+			"new settings have them too", call.cluster.Name, present)
+	}
 	if err := settings.Set(ctx, call.management.client, call.cluster, t.now()); err != nil {
 		return err
 	}

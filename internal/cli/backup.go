@@ -331,6 +331,13 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 	}
 	next := backups.Settings{Recipients: recipients,
 		Schedule: &backups.Schedule{Folder: folder, Every: backups.Duration(flags.every), Keep: flags.keep, Series: series}}
+	lost, deletes := state.Losses(next)
+	printSection(t.err, "The new schedule protects less:", lost)
+	if deletes {
+		if err := t.pauseAtTerminal(ctx, "new schedule", "keep the present one"); err != nil {
+			return err
+		}
+	}
 	if err := backups.WriteSettings(flags.home, next); err != nil {
 		return err
 	}

@@ -71,7 +71,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	if err != nil {
 		return err
 	}
-	request := classadoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses}
+	request := classadoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses, Warn: t.warnf}
 	objects, err := request.Plan(ctx, m.client, tree, forecast.ForecastOptions{
 		Source: forecast.Source{Extensions: m.extensions()}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(),
 	})

@@ -76,9 +76,6 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 	return t.startDeletion(ctx, m, cluster, wait)
 }
 
-// timeToStop is the pause in which a user at a terminal can stop a deletion. A question instead would halt the scripts that run there.
-const timeToStop = 10 * time.Second
-
 // warnOfLosses lists the data that a deletion takes. A user who may delete the Cluster, but not read its objects, gets no list.
 func (t *tool) warnOfLosses(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster) error {
 	if cluster.DeletionTimestamp != nil {
@@ -94,11 +91,7 @@ func (t *tool) warnOfLosses(ctx context.Context, m *managementCluster, cluster *
 	key := client.ObjectKeyFromObject(cluster)
 	printSection(t.err, fmt.Sprintf("Deleting Cluster %s deletes:", key), effects.Deleted)
 	printSection(t.err, "Warnings:", effects.Warnings)
-	if t.newPrompt(ctx) != nil {
-		fmt.Fprintf(t.err, "The deletion begins in %s; press Ctrl-C to keep the cluster.\n", timeToStop)
-		operations.Sleep(ctx, timeToStop)
-	}
-	if ctx.Err() != nil {
+	if t.pauseAtTerminal(ctx, "deletion", "keep the cluster") != nil {
 		return fmt.Errorf("interrupted; Cluster %s was not deleted", key)
 	}
 	return nil

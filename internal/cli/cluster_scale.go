@@ -117,7 +117,16 @@ func (t *tool) scaleClusterCommand() *cobra.Command {
 func (t *tool) scale(ctx context.Context, m *managementCluster, key client.ObjectKey, request scaling.Request, flags scaleFlags) error {
 	request.Force = flags.force
 	planner := t.newPlanner(m, planFlags{target: flags.target, timeout: 30 * time.Second})
-	scaled, forecast, err := scaling.Scaler{Planner: planner, ReadTree: m.treeReader(key), DryRun: flags.dryRun}.Run(ctx, request)
+	shown := map[string]bool{}
+	warn := func(warnings []string) {
+		for _, warning := range warnings {
+			if !shown[warning] {
+				shown[warning] = true
+				t.warnf("%s", phrase.OneLine(warning))
+			}
+		}
+	}
+	scaled, forecast, err := scaling.Scaler{Planner: planner, ReadTree: m.treeReader(key), DryRun: flags.dryRun, Announce: warn}.Run(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -133,9 +142,7 @@ func (t *tool) scale(ctx context.Context, m *managementCluster, key client.Objec
 	if flags.dryRun && forecast != nil {
 		fmt.Fprint(t.out, "\n"+forecast.Report.Text())
 	}
-	for _, warning := range scaled.Warnings {
-		t.warnf("%s", phrase.OneLine(warning))
-	}
+	warn(scaled.Warnings)
 	switch {
 	case flags.dryRun:
 	case flags.wait > 0:

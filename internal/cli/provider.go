@@ -106,7 +106,14 @@ func (t *tool) removeProvider(ctx context.Context, flags targetFlags, name strin
 		return err
 	}
 	var inUse *components.InUseError
-	if err := installer.Remove(ctx, name, force); errors.As(err, &inUse) {
+	err = installer.Remove(ctx, name, false)
+	if errors.As(err, &inUse) && force {
+		t.warnf("%s; without it, these clusters keep running, but cannot change or be deleted", inUse)
+	}
+	if err != nil && force {
+		err = installer.Remove(ctx, name, true)
+	}
+	if errors.As(err, &inUse) {
 		return withHint(err, "Delete its clusters first, or add --force to leave them without a provider")
 	} else if err != nil {
 		return err

@@ -7,15 +7,19 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -35,7 +39,8 @@ func (t *tool) rolloutCommand() *cobra.Command {
 		t.rolloutRebootCommand(),
 		t.rolloutVerbCommand("restart", "Replace all machines",
 			`Replace all machines of the object by its rollout strategy, even if nothing has changed. The command sets
-spec.rollout.after to the current time. On hosts, it first checks that there are enough free Hosts.`, destructiveUse, rollout.Restart),
+spec.rollout.after to the current time. On hosts, it first checks that there are enough free Hosts. It prints
+the Machines and the losses before it starts.`, destructiveUse, rollout.Restart),
 		t.rolloutVerbCommand("pause", "Pause a rollout",
 			`Pause a rollout. The effect depends on the kind:
 
@@ -45,7 +50,8 @@ spec.rollout.after to the current time. On hosts, it first checks that there are
   chart                 no further cluster gets a change (sets the same annotation)
 
 An in-place update that has already reached a node continues.`, harmlessUse, rollout.Pause),
-		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", destructiveUse, rollout.Resume),
+		t.rolloutVerbCommand("resume", "Resume a paused rollout",
+			"Resume a rollout that slipway rollout pause has paused. It first prints the effects of the work that was held.", destructiveUse, rollout.Resume),
 	)
 }
 
@@ -113,6 +119,9 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 			return err
 		}
 	}
+	if use == destructiveUse {
+		change = t.announced(ctx, m, change)
+	}
 	message, err := rollout.Apply(ctx, m.client, kind, key, change, t.now())
 	if err != nil {
 		return err
@@ -122,4 +131,22 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 		t.noteWindow(ctx, m, client.ObjectKey{Namespace: namespace, Name: clustertree.ClusterNameOf(object)})
 	}
 	return nil
+}
+
+// announced prints the effects of a change once, before its write. A pause may have held any work.
+func (t *tool) announced(ctx context.Context, m *managementCluster, change rollout.Change) rollout.Change {
+	shown := false
+	return func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
+		patch, message, err := change(object, cluster, now)
+		if err != nil || patch == nil || shown {
+			return patch, message, err
+		}
+		shown = true
+		if object.GroupVersionKind() == charts.ChartKind {
+			t.printNote("the remaining Clusters of the chart get its present version and values; see them with: %s",
+				shell.Command("slipway describe chart %s%s", object.GetName(), operations.NamespaceFlag(object.GetNamespace())))
+		}
+		printSection(t.err, fmt.Sprintf("Effects on Cluster %s/%s:", cluster.Namespace, cluster.Name), t.effectsOf(ctx, m, cluster, object, patch))
+		return patch, message, ctx.Err()
+	}
 }

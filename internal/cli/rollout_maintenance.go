@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/rollout"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -32,7 +34,10 @@ func (t *tool) overrideCommand() *cobra.Command {
 		Long: `Allow the rollouts, updates, reboots and rotations of one cluster outside its maintenance windows, also during
 a freeze. All waiting work starts now, except automatic patch upgrades, which still begin only in a window.
 When the override ends, work on a machine that has already begun is completed, and the remaining machines wait
-for the next window.`,
+for the next window.
+
+The command first prints the work that starts. If there is any, it gives you ten seconds at a terminal to
+press Ctrl-C.`,
 		Example: `  slipway maintenance override demo --for 2h
 
   # end it early
@@ -49,6 +54,11 @@ for the next window.`,
 			if err != nil {
 				return err
 			}
+			if !end {
+				if err := t.announceOverride(command.Context(), m, cluster, length); err != nil {
+					return err
+				}
+			}
 			result, err := rollout.OverrideWindows(command.Context(), m.client, cluster, t.now(), length)
 			if err == nil {
 				fmt.Fprintln(t.out, terminal.EscapeLine(result))
@@ -61,6 +71,24 @@ for the next window.`,
 	command.Flags().DurationVar(&length, "for", 0, "length of the override, such as 2h; at most 168h")
 	command.Flags().BoolVar(&end, "end", false, "end the override now")
 	return command
+}
+
+// announceOverride prints the work that waits. The conditions also have the work that no forecast simulates, such as reboots.
+func (t *tool) announceOverride(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, length time.Duration) error {
+	key := client.ObjectKeyFromObject(cluster)
+	tree, _ := m.readClusterTree(ctx, cluster) // an override needs only the right to change the Cluster
+	work := rollout.HeldWork(tree)
+	if len(work) == 0 && rollout.WindowNotice(ctx, m.client, key, t.now()) == "" {
+		return nil
+	}
+	object := &unstructured.Unstructured{Object: clustertree.OfCluster(cluster).Content()}
+	object.SetGroupVersionKind(clustertree.ClusterKind)
+	work = append(work, t.effectsOf(ctx, m, cluster, object, rollout.OverridePatch(t.now().Add(length)))...)
+	if len(work) == 0 {
+		return nil
+	}
+	printSection(t.err, fmt.Sprintf("The override starts all work that waits in Cluster %s:", key), work)
+	return t.pauseAtTerminal(ctx, "override", "keep waiting")
 }
 
 // noteWindow reports a closed window before or after a command starts planned work.

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -80,6 +81,19 @@ func (f *rebootFlags) complete(command *cobra.Command) error {
 	return f.Validate()
 }
 
+// announceReboots prints the steps of a request that begins a new round.
+func (t *tool) announceReboots(ctx context.Context, m *managementCluster, request rebooting.Request, tree clustertree.Tree) error {
+	if request.DryRun || request.Cancel || request.Retry {
+		return nil
+	}
+	request.DryRun = true
+	run, _, err := request.Apply(ctx, m.client, tree, t.now())
+	if err != nil || run.ID == hostcare.RunOf(tree.Cluster).ID {
+		return err
+	}
+	return writeTable(t.err, rebooting.Rows(tree, run))
+}
+
 func (t *tool) rebootHosts(ctx context.Context, flags rebootFlags, name string) error {
 	m, cluster, err := t.findCluster(ctx, flags.target, name, destructiveUse)
 	if err != nil {
@@ -87,6 +101,9 @@ func (t *tool) rebootHosts(ctx context.Context, flags rebootFlags, name string) 
 	}
 	tree, err := m.readClusterTree(ctx, cluster)
 	if err != nil {
+		return err
+	}
+	if err := t.announceReboots(ctx, m, flags.Request, tree); err != nil {
 		return err
 	}
 	run, message, err := flags.Apply(ctx, m.client, tree, t.now())

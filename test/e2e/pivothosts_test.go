@@ -131,7 +131,8 @@ func TestPivotRotation(t *testing.T) {
 	taken := p.pool.network.SecondVirtualIP()
 	p.file.replace(taken, taken+"-"+p.spareAddress()) // for the Service of slipway check
 	p.file.apply("--wait=3m")
-	expectParts(t, p.own.slipway("rotate", "authorities", "prod").String(), "exit code 0", "manages itself", "slipway get kubeconfig prod --output-file")
+	expectParts(t, p.own.slipway("rotate", "authorities", "prod").String(), "exit code 0", "manages itself", "slipway get kubeconfig prod --output-file",
+		"cannot be undone", "Workers drop the old CAs")
 	p.renewKubeconfig(oldConfig.CAData)
 	p.replaceAll(p.awaitRotation)
 

@@ -25,7 +25,7 @@ var ownTimers = map[string]string{
 	"cli.newLivenessProbe":       "runs beside a watch",
 	"cli.listSnapshots":          "runs until Ctrl-C",
 	"cli.runBackupSchedule":      "runs until Ctrl-C",
-	"cli.warnOfLosses":           "gives the user time for Ctrl-C",
+	"cli.pauseAtTerminal":        "gives the user time for Ctrl-C",
 	"listing.Run":                "restarts a watch",
 	"fleet.Run":                  "follows watches",
 	"fleet.follow":               "restarts a watch",

@@ -73,8 +73,10 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none forecast.DryRunResu
 		return none, outdated(w.String())
 	}
 	stale := w.edited == nil && w.cleanExport()
-	if err := DropNulls(ctx, p.Client, w.Object, mapping.Resource); err != nil {
-		return none, fmt.Errorf("%s: %w", w.Position, err)
+	if w.edited == nil { // in a merge patch, null removes a field
+		if err := DropNulls(ctx, p.Client, w.Object, mapping.Resource); err != nil {
+			return none, fmt.Errorf("%s: %w", w.Position, err)
+		}
 	}
 	after, err := p.try(ctx, *w)
 	if p.TakeFromCommands && conflictsOnlyWithCommands(err) {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,7 +31,8 @@ type Repair struct {
 
 // Run returns the result when the Machine works. It follows a repair that has already begun.
 func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, report func(string)) (string, error) {
-	if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.submit(ctx, c, key, now) }); err != nil {
+	announce := sync.OnceFunc(func() { report(r.announcement(key.Name)) })
+	if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.submit(ctx, c, key, now, announce) }); err != nil {
 		return "", fmt.Errorf("cannot repair Machine %s: %w", key.Name, err)
 	}
 	var last healing.Record
@@ -68,7 +70,14 @@ func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, 
 	return fmt.Sprintf("Machine %s works, and needs no repair.", key.Name), nil
 }
 
-func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time) error {
+func (r Repair) announcement(machine string) string {
+	if r.RebuildEtcd {
+		return "The repair takes the etcd member of Machine " + machine + " out of its cluster, and rebuilds it from the other members. The old data stays."
+	}
+	return "The repair of Machine " + machine + " may restart its services, and rebuild its etcd member if it has a damaged one. Its volumes stay."
+}
+
+func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, announce func()) error {
 	machine, cluster := &clusterv1.Machine{}, &clusterv1.Cluster{}
 	if err := c.Get(ctx, key, machine); err != nil {
 		return err
@@ -89,6 +98,7 @@ func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKe
 	case r.RebuildEtcd && !machines.IsControlPlane(machine):
 		return errors.New("a worker has no etcd member; omit --rebuild-etcd")
 	}
+	announce()
 	record := healing.RecordOf(machine)
 	if !record.Active() || record.Step == healing.Unknown {
 		record = record.Next(now)

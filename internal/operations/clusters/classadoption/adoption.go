@@ -31,6 +31,8 @@ type Request struct {
 	Values []string
 	// WorkerClasses are classes by the names of MachineDeployments and MachinePools.
 	WorkerClasses map[string]string
+	// Warn gets the losses; may be nil.
+	Warn func(format string, values ...any)
 }
 
 // Plan returns the changes for Apply. It simulates them with the options, and refuses them if they would replace a machine.
@@ -58,6 +60,11 @@ func (r Request) Plan(ctx context.Context, c client.Client, tree clustertree.Tre
 	case effect.ControlPlaneMachines+effect.Workers > 0:
 		return nil, fmt.Errorf("Cluster %s differs from ClusterClass %s, which would replace %s; remove these differences with --set, or change the class or the cluster:\n  %s",
 			cluster, r.Class.Name, phrase.Plural(int(effect.ControlPlaneMachines+effect.Workers), "machine"), strings.Join(effect.Changes, "\n  "))
+	}
+	for _, loss := range predicted.Whole().Losses {
+		if r.Warn != nil {
+			r.Warn("%s", loss)
+		}
 	}
 	return objects, nil
 }

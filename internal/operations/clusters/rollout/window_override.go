@@ -28,6 +28,11 @@ func CheckOverride(length time.Duration) error {
 	return nil
 }
 
+// OverridePatch returns the change of a Cluster by an override, for a forecast.
+func OverridePatch(until time.Time) map[string]any {
+	return map[string]any{"metadata": map[string]any{"annotations": map[string]any{maintenancev1.OpenUntilAnnotation: until.UTC().Format(time.RFC3339)}}}
+}
+
 // OverrideWindows allows planned work for some time, or ends the override if that is 0. It returns a sentence about the result.
 func OverrideWindows(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time, length time.Duration) (string, error) {
 	key, changed := client.ObjectKeyFromObject(cluster), cluster.DeepCopy()

@@ -33,6 +33,19 @@ func sentence(cluster *clusterv1.Cluster, cause string) string {
 	return fmt.Sprintf("planned work on Cluster %s/%s waits: %s. To start it now: %s", cluster.Namespace, cluster.Name, cause, windows.OverrideCommand(cluster))
 }
 
+// HeldWork describes the work of a cluster that waits for a window.
+func HeldWork(tree clustertree.Tree) (work []string) {
+	if tree.Cluster == nil {
+		return nil
+	}
+	for _, problem := range diagnosis.Problems(tree) {
+		if text := diagnosis.CauseText(problem); problem.IsHeld() && !slices.Contains(work, text) {
+			work = append(work, text)
+		}
+	}
+	return work
+}
+
 // HeldByWindow explains that a window holds the work with these problems; empty if none does. late is true if the window stays closed until the
 // deadline. That is unknown without the right to list policies.
 func HeldByWindow(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Time) (text string, late bool) {

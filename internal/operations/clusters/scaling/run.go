@@ -27,6 +27,8 @@ type Scaler struct {
 	Planner  changes.Planner
 	ReadTree func(context.Context) (clustertree.Tree, error)
 	DryRun   bool
+	// Announce gets the warnings before each attempt to write; may be nil.
+	Announce func(warnings []string)
 }
 
 // Run checks and writes a request. The forecast is nil unless one was needed. Unlike a planned change, a request is decided again if
@@ -82,14 +84,18 @@ func (s Scaler) try(ctx context.Context, r Request) (p Plan, predicted *forecast
 	if err != nil || s.DryRun {
 		return p, predicted, err
 	}
+	if s.Announce != nil {
+		s.Announce(p.Warnings)
+	}
 	return p, predicted, proposal.Apply(ctx)
 }
 
-// needsForecast reports whether new machines need Hosts, or deleted ones may have data or be the last workers.
+// needsForecast reports whether new machines need Hosts, or deleted ones may have data or addresses, be etcd members, or be the last workers.
 func (p Plan) needsForecast(tree clustertree.Tree) bool {
 	return p.needsHosts(tree) || slices.ContainsFunc(p.Changes, func(c Change) bool {
 		hasData := func(m clusterv1.Machine) bool { return volumes.Held(&m) || volumes.LossWarning(&m) != "" }
-		return c.To < c.From && (c.To == 0 || slices.ContainsFunc(c.Machines, hasData))
+		onHosts := tree.Cluster.Spec.InfrastructureRef.Kind == hostsv1.HostClusterKind
+		return c.To < c.From && (c.To == 0 || c.ControlPlane || onHosts || slices.ContainsFunc(c.Machines, hasData))
 	})
 }
 
@@ -98,7 +104,9 @@ func (p Plan) needsHosts(tree clustertree.Tree) bool {
 }
 
 func (p *Plan) checkForecast(tree clustertree.Tree, predicted forecast.Forecast, force bool) error {
-	p.Warnings = slices.Concat(predicted.Losses, p.Warnings, predicted.Warnings)
+	// Fewer workers are the request itself.
+	lost := slices.DeleteFunc(slices.Clone(predicted.Losses), func(loss string) bool { return slices.Contains(predicted.Shrinkage.Workers, loss) })
+	p.Warnings = slices.Concat(lost, p.Warnings, predicted.Warnings)
 	seen := map[string]bool{}
 	for _, pending := range predicted.Pending {
 		if pending.Reason == hostsv1.NoHostFitsReason && p.needsHosts(tree) && !force {

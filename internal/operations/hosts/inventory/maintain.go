@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/hosts/rebooting"
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
@@ -32,7 +33,11 @@ func (v Inventory) Maintain(ctx context.Context, name string, allowOutage bool, 
 		if allowOutage {
 			value = hostcare.AllowOutage
 		}
-		return `"` + value + `"`, v.checkMaintenance(ctx, host, allowOutage)
+		err := v.checkMaintenance(ctx, host, allowOutage)
+		if err == nil && !metav1.HasAnnotation(host.ObjectMeta, hostsv1.MaintenanceAnnotation) {
+			v.announceDrain(ctx, host)
+		}
+		return `"` + value + `"`, err
 	})
 	if err == nil && host.Spec.Claim == nil {
 		v.Timeout = min(limit, checkTimeout)
@@ -57,6 +62,17 @@ func (v Inventory) Maintain(ctx context.Context, name string, allowOutage bool, 
 		v.Report("Host %s is in maintenance. Hand it back with: %s", name, back)
 	}
 	return err
+}
+
+func (v Inventory) announceDrain(ctx context.Context, host *hostsv1.Host) {
+	machine, _, _ := v.machineOn(ctx, host) // checkMaintenance has reported a failure
+	if machine == nil {
+		return
+	}
+	v.Report("Draining Machine %s of Cluster %s now, also outside a maintenance window.", machine.Name, machine.Spec.ClusterName)
+	if local := volumes.Guarded(machine); len(local) > 0 {
+		v.Report("The Pods of its local volumes can run nowhere else, and stop until the maintenance ends: %s.", volumes.Names(local))
+	}
 }
 
 // HandBack ends the maintenance of a Host, and returns when its Machine is Ready. That condition is false while Slipway's cordon remains.

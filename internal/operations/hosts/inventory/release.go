@@ -48,6 +48,7 @@ func (v Inventory) Release(ctx context.Context, names []string, force bool) ([]h
 			v.Report("Host %s is not assigned to a Machine, so there is nothing to release.", host.Name)
 			continue
 		}
+		v.Report("Cleaning Host %s. That removes its former node with its data, also its local volumes.", host.Name)
 		if err := v.whileUnchanged(ctx, host, func() error {
 			before := host.DeepCopy()
 			host.Spec.Claim = claims[i].DeepCopy()
@@ -55,7 +56,6 @@ func (v Inventory) Release(ctx context.Context, names []string, force bool) ([]h
 		}); err != nil {
 			return nil, fmt.Errorf("release Host %s: %w", host.Name, err)
 		}
-		v.Report("Cleaning Host %s.", host.Name)
 		cleaned = append(cleaned, *host)
 	}
 	return v.awaitRelease(ctx, cleaned, names)
