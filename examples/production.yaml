@@ -18,6 +18,8 @@ apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
   name: prod
+  annotations:
+    slipway.dev/deletion-protection: "true"
 spec:
   topology:
     classRef:

@@ -277,7 +277,8 @@ func runUntilClosed(ctx context.Context, closing *closer, options cli.Controller
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, e, sharding, options), reportReady(mgr, options.Ready),
 		addSigner(mgr, connections, options), addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options),
-		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options), addBuilds(ctx, e, operators, docker, options))
+		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options), addBuilds(ctx, e, operators, docker, options),
+		addProtector(mgr, options))
 	if err != nil {
 		return err
 	}

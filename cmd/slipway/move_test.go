@@ -49,6 +49,7 @@ func TestMove(t *testing.T) {
 	objects := append(installedObjects(t, cli.Installation{}), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: shared.namespace}})
 	m := &moveTest{T: t, source: manageNamespace(t, servers.StartManagement(t, objects...), shared.namespace), target: shared, shared: shared}
 	m.version = m.source.applyExample()
+	m.source.patch(&clusterv1.Cluster{}, "memory", `{"metadata":{"annotations":{"slipway.dev/deletion-protection":"true"}}}`) // it stops no move
 	m.source.waitUntil("created", func() string { return m.source.availabilityProblem(3, 2, m.version) })
 	m.machines = m.source.firstUIDs()
 

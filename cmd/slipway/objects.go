@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/management/protector"
 	"github.com/slipway-project/slipway/internal/management/signer"
 	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/management/webhook"
@@ -91,6 +92,8 @@ func rbacObjects() ([]client.Object, error) {
 	// Controllers use the namespace's UID as the id of the management cluster.
 	readID := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{metav1.NamespaceSystem}, Verbs: []string{"get"}}
 	rules = append(append(rules, readID), components.MonitorRules()...)
+	// This rule is not in the role global: controllers that are limited to some namespaces must not change policies, which apply to all.
+	rules = append(rules, protector.PolicyRule(protection.Guards(nil)))
 	typeMeta := metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRole"}
 	own := &rbacv1.ClusterRole{
 		TypeMeta:   typeMeta,
@@ -128,9 +131,10 @@ func rbacObjects() ([]client.Object, error) {
 		rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{policy.ConfigMapName}, Verbs: []string{"get"}},
 	)...)
 	objects = append(objects, systemRole(roleName+"-inventory", components.InventoryRules()...)...)
+	objects = append(objects, systemRole(protection.IndexName, protector.IndexRules()...)...)
 	bundlePolicy, bundleBinding := webhook.Policy(controllerUsers())
 	objects = append(append(objects, systemRole(webhook.Name, webhook.SystemRules()...)...), bundlePolicy, bundleBinding)
-	return slices.Concat(objects, probeRole(), signer.UserRoles(), writePolicyObjects(), protection.Objects(),
+	return slices.Concat(objects, probeRole(), signer.UserRoles(), writePolicyObjects(), protection.Objects(controllerUsers()),
 		policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
 }
 

@@ -807,6 +807,22 @@ rules:
   verbs:
   - list
   - watch
+- apiGroups:
+  - admissionregistration.k8s.io
+  resourceNames:
+  - slipway-deletion-protection
+  - slipway-deletion-protection-parts
+  - slipway-deletion-protection-namespaces
+  - slipway-deletion-protection-dependencies
+  - slipway-deletion-protection-dependencies-unlabeled
+  - slipway-deletion-protection-definitions
+  resources:
+  - validatingadmissionpolicies
+  - validatingadmissionpolicybindings
+  verbs:
+  - create
+  - get
+  - patch
 ---
 aggregationRule:
   clusterRoleSelectors:
@@ -1076,6 +1092,45 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: slipway-controllers-inventory
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: User
+  name: slipway:controllers
+- kind: ServiceAccount
+  name: slipway-controllers
+  namespace: kube-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: slipway-controllers-protection
+  namespace: kube-system
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - configmaps
+  verbs:
+  - create
+- apiGroups:
+  - ""
+  resourceNames:
+  - slipway-controllers-protection
+  resources:
+  - configmaps
+  verbs:
+  - get
+  - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: slipway-controllers-protection
+  namespace: kube-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: slipway-controllers-protection
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User
@@ -1445,6 +1500,223 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: slipway-deletion-protection-dependencies
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!(request.userInfo.username in ["slipway:controllers", "system:serviceaccount:kube-system:slipway-controllers"])
+      && request.?options.?gracePeriodSeconds.orValue(0) != 7531'
+    name: others
+  - expression: '!has(oldObject.metadata.deletionTimestamp) && oldObject.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("")
+      != "false" && !oldObject.metadata.?annotations[?"clusterctl.cluster.x-k8s.io/delete-for-move"].hasValue()'
+    name: without-consent
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - '*'
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - '*'
+      scope: Namespaced
+  paramKind:
+    apiVersion: v1
+    kind: ConfigMap
+  validations:
+  - expression: variables.holder == "" || !(variables.role in ["key", "host"]) &&
+      variables.controller != "" && (request.userInfo.username in ["system:kube-controller-manager",
+      "system:serviceaccount:kube-system:generic-garbage-collector"] || request.userInfo.username.startsWith("system:serviceaccount:")
+      && (!(variables.controller in ["MachineDeployment", "MachineSet", "MachinePool",
+      "Cluster", "Machine", "KubeadmControlPlane"]) || variables.role == "machine"
+      && variables.controller == "MachinePool" || variables.controller == "Machine"
+      && oldObject.metadata.?labels[?"cluster.x-k8s.io/pool-name"].hasValue()))
+    message: 'slipway: a Cluster that is protected from deletion needs this object;
+      to delete only this one, annotate it with slipway.dev/deletion-protection=false'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " belongs to Cluster " + variables.holder + ", which is protected from deletion;
+      to delete only this object, first run: " + "kubectl annotate --overwrite " +
+      request.resource.resource + (request.resource.group == "" ? "" : "." + request.resource.group)
+      + " " + oldObject.metadata.name + (has(oldObject.metadata.namespace) ? " -n
+      " + oldObject.metadata.namespace : "") + " slipway.dev/deletion-protection=false"'
+    reason: Forbidden
+  variables:
+  - expression: oldObject.metadata.?ownerReferences.orValue([]).filter(o, o.?controller.orValue(false)).map(o,
+      string(o.kind)).join("")
+    name: controller
+  - expression: string(oldObject.metadata.?labels[?"cluster.x-k8s.io/cluster-name"].orValue(""))
+    name: label
+  - expression: string(oldObject.metadata.name).find("(-volume-key|-ca|-etcd|-proxy|-sa|-apiserver-etcd-client)$")
+    name: suffix
+  - expression: 'request.kind.group == "" && request.kind.kind in ["Secret"] ? "key"
+      : request.kind.group == "infrastructure.slipway.dev" && request.kind.kind in
+      ["Host"] && oldObject.spec.?claim.?phase.orValue("") == "Active" ? "host" :
+      request.kind.group == "cluster.x-k8s.io" && request.kind.kind in ["MachineDeployment",
+      "MachineSet", "MachinePool"] ? (oldObject.spec.?replicas.orValue(1) + oldObject.?status.?replicas.orValue(0)
+      > 0 ? "group" : "") : request.kind.group == "cluster.x-k8s.io" && request.kind.kind
+      in ["Machine"] ? "machine" : request.kind.group != "" && variables.controller
+      in ["Machine", "MachinePool"] && !request.kind.kind.endsWith("Remediation")
+      ? "part" : ""'
+    name: role
+  - expression: 'variables.role == "key" && variables.suffix != "" ? string(oldObject.metadata.name).substring(0,
+      size(oldObject.metadata.name) - size(variables.suffix)) : variables.role ==
+      "host" ? string(oldObject.spec.claim.?cluster.orValue("")) : variables.role
+      in ["group", "machine"] ? string(oldObject.spec.clusterName) : variables.role
+      == "part" ? variables.label : ""'
+    name: cluster
+  - expression: '"\n" + string(params.?data[?oldObject.metadata.namespace].orValue(""))'
+    name: index
+  - expression: variables.index.split("\nSecret/" + oldObject.metadata.name + " ",
+      2)
+    name: entry
+  - expression: 'variables.role == "key" && size(variables.entry) == 2 ? variables.entry[1].split("\n",
+      2)[0] : ""'
+    name: user
+  - expression: 'variables.cluster != "" && variables.index.contains("\nCluster/"
+      + variables.cluster + " ") ? variables.cluster : variables.user == "-" ? ""
+      : variables.user'
+    name: holder
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection-dependencies
+spec:
+  matchResources:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: Exists
+  paramRef:
+    name: slipway-controllers-protection
+    namespace: kube-system
+    parameterNotFoundAction: Allow
+  policyName: slipway-deletion-protection-dependencies
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection-dependencies-unlabeled
+spec:
+  matchResources:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: DoesNotExist
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - secrets
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - '*'
+    - apiGroups:
+      - infrastructure.slipway.dev
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - hosts
+  paramRef:
+    name: slipway-controllers-protection
+    namespace: kube-system
+    parameterNotFoundAction: Allow
+  policyName: slipway-deletion-protection-dependencies
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-deletion-protection-definitions
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: '!(request.userInfo.username in ["slipway:controllers", "system:serviceaccount:kube-system:slipway-controllers"])
+      && request.?options.?gracePeriodSeconds.orValue(0) != 7531'
+    name: others
+  - expression: '!has(oldObject.metadata.deletionTimestamp) && oldObject.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("")
+      != "false" && !oldObject.metadata.?annotations[?"clusterctl.cluster.x-k8s.io/delete-for-move"].hasValue()'
+    name: without-consent
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apiextensions.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - customresourcedefinitions
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resourceNames:
+      - slipway-controllers-protection
+      resources:
+      - configmaps
+  paramKind:
+    apiVersion: v1
+    kind: ConfigMap
+  validations:
+  - expression: size(variables.holders) == 0
+    message: 'slipway: a Cluster that is protected from deletion needs this object;
+      first delete or move that Cluster'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " is needed by Cluster " + variables.holders[0] + ", which is protected from
+      deletion; first delete or move that Cluster. If it is gone and no controllers
+      run, run: " + "kubectl annotate --overwrite " + request.resource.resource +
+      (request.resource.group == "" ? "" : "." + request.resource.group) + " " + oldObject.metadata.name
+      + (has(oldObject.metadata.namespace) ? " -n " + oldObject.metadata.namespace
+      : "") + " slipway.dev/deletion-protection=false"'
+    reason: Forbidden
+  variables:
+  - expression: 'request.kind.kind == "ConfigMap" ? (oldObject.metadata.namespace
+      == "kube-system" ? "Provider/cluster-api" : "none") : string(oldObject.spec.group).matches(r"^(addons\.)?cluster\.x-k8s\.io$|\.slipway\.dev$")
+      ? "Provider/cluster-api" : oldObject.metadata.?labels[?"cluster.x-k8s.io/provider"].orValue("")
+      != "" ? "Provider/" + string(oldObject.metadata.labels["cluster.x-k8s.io/provider"])
+      : "CustomResourceDefinition/" + string(oldObject.metadata.name)'
+    name: entry
+  - expression: '"\n" + variables.entry + " "'
+    name: line
+  - expression: params.?data.orValue({}).filter(n, string(params.data[n]).contains(variables.line)).map(n,
+      string(n) + "/" + string(params.data[n]).split(variables.line, 2)[1].split("\n",
+      2)[0])
+    name: holders
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection-definitions
+spec:
+  paramRef:
+    name: slipway-controllers-protection
+    namespace: kube-system
+    parameterNotFoundAction: Allow
+  policyName: slipway-deletion-protection-definitions
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: slipway-deletion-protection-hosts
 spec:
   failurePolicy: Ignore
@@ -1790,6 +2062,237 @@ metadata:
   name: slipway-class-replicas
 spec:
   policyName: slipway-class-replicas
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-losses
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!(request.userInfo.username in ["slipway:controllers", "system:serviceaccount:kube-system:slipway-controllers"])
+      && request.?options.?gracePeriodSeconds.orValue(0) != 7531'
+    name: others
+  - expression: '!has(oldObject.metadata.deletionTimestamp) && oldObject.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("")
+      != "false" && !oldObject.metadata.?annotations[?"clusterctl.cluster.x-k8s.io/delete-for-move"].hasValue()'
+    name: without-consent
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - '*'
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - '*'
+      scope: Namespaced
+  paramKind:
+    apiVersion: v1
+    kind: ConfigMap
+  validations:
+  - expression: '!(variables.role == "key" && (variables.user != "" || variables.cluster
+      != "" && variables.cluster == variables.label)) || variables.holder != "" ||
+      request.userInfo.username in ["system:kube-controller-manager", "system:serviceaccount:kube-system:generic-garbage-collector"]'
+    message: 'slipway: this object has a key that a cluster or its backups need; only
+      a copy can bring it back'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " has a key that a cluster or its backups need; only a copy can bring it back"'
+  - expression: '!(variables.role == "group") || variables.holder != "" || request.userInfo.username
+      in ["system:kube-controller-manager", "system:serviceaccount:kube-system:generic-garbage-collector"]'
+    message: 'slipway: this object takes all its Machines with it, at once'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " takes all its Machines with it, at once"'
+  - expression: '!(variables.role == "host") || variables.holder != "" || request.userInfo.username
+      in ["system:kube-controller-manager", "system:serviceaccount:kube-system:generic-garbage-collector"]'
+    message: 'slipway: this object runs a node; the deletion cannot be taken back,
+      and ends when that Machine is gone'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " runs a node; the deletion cannot be taken back, and ends when that Machine
+      is gone"'
+  - expression: '!(variables.role == "part") || variables.holder != "" || request.userInfo.username
+      in ["system:kube-controller-manager", "system:serviceaccount:kube-system:generic-garbage-collector"]'
+    message: 'slipway: this object is a part of running machines, which may be lost
+      with it and without a drain'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " is a part of running machines, which may be lost with it and without a drain"'
+  - expression: '!(variables.role == "" && request.kind.kind.matches(".(ControlPlane|Cluster)$")
+      && size(oldObject.metadata.?annotations.orValue({}).filter(k, k.matches("(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(deletion-.{7,13}|.{7,13}rotection)$")
+      && oldObject.metadata.annotations[k] != "false")) == 0 && oldObject.metadata.?ownerReferences.orValue([]).exists(o,
+      o.kind == "Cluster")) || variables.holder != "" || request.userInfo.username
+      in ["system:kube-controller-manager", "system:serviceaccount:kube-system:generic-garbage-collector"]'
+    message: 'slipway: this object is a part of a Cluster, which cannot run without
+      it'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " is a part of a Cluster, which cannot run without it"'
+  variables:
+  - expression: oldObject.metadata.?ownerReferences.orValue([]).filter(o, o.?controller.orValue(false)).map(o,
+      string(o.kind)).join("")
+    name: controller
+  - expression: string(oldObject.metadata.?labels[?"cluster.x-k8s.io/cluster-name"].orValue(""))
+    name: label
+  - expression: string(oldObject.metadata.name).find("(-volume-key|-ca|-etcd|-proxy|-sa|-apiserver-etcd-client)$")
+    name: suffix
+  - expression: 'request.kind.group == "" && request.kind.kind in ["Secret"] ? "key"
+      : request.kind.group == "infrastructure.slipway.dev" && request.kind.kind in
+      ["Host"] && oldObject.spec.?claim.?phase.orValue("") == "Active" ? "host" :
+      request.kind.group == "cluster.x-k8s.io" && request.kind.kind in ["MachineDeployment",
+      "MachineSet", "MachinePool"] ? (oldObject.spec.?replicas.orValue(1) + oldObject.?status.?replicas.orValue(0)
+      > 0 ? "group" : "") : request.kind.group == "cluster.x-k8s.io" && request.kind.kind
+      in ["Machine"] ? "machine" : request.kind.group != "" && variables.controller
+      in ["Machine", "MachinePool"] && !request.kind.kind.endsWith("Remediation")
+      ? "part" : ""'
+    name: role
+  - expression: 'variables.role == "key" && variables.suffix != "" ? string(oldObject.metadata.name).substring(0,
+      size(oldObject.metadata.name) - size(variables.suffix)) : variables.role ==
+      "host" ? string(oldObject.spec.claim.?cluster.orValue("")) : variables.role
+      in ["group", "machine"] ? string(oldObject.spec.clusterName) : variables.role
+      == "part" ? variables.label : ""'
+    name: cluster
+  - expression: '"\n" + string(params.?data[?oldObject.metadata.namespace].orValue(""))'
+    name: index
+  - expression: variables.index.split("\nSecret/" + oldObject.metadata.name + " ",
+      2)
+    name: entry
+  - expression: 'variables.role == "key" && size(variables.entry) == 2 ? variables.entry[1].split("\n",
+      2)[0] : ""'
+    name: user
+  - expression: 'variables.cluster != "" && variables.index.contains("\nCluster/"
+      + variables.cluster + " ") ? variables.cluster : variables.user == "-" ? ""
+      : variables.user'
+    name: holder
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-losses
+spec:
+  matchResources:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: Exists
+  paramRef:
+    name: slipway-controllers-protection
+    namespace: kube-system
+    parameterNotFoundAction: Allow
+  policyName: slipway-losses
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-losses-unlabeled
+spec:
+  matchResources:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: DoesNotExist
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - secrets
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - '*'
+    - apiGroups:
+      - infrastructure.slipway.dev
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - hosts
+  paramRef:
+    name: slipway-controllers-protection
+    namespace: kube-system
+    parameterNotFoundAction: Allow
+  policyName: slipway-losses
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-losses-definitions
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apiextensions.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - customresourcedefinitions
+  validations:
+  - expression: '!string(oldObject.spec.group).matches(r"(^|\.)(cluster\.x-k8s\.io|slipway\.dev)$")
+      && !oldObject.metadata.?labels[?"cluster.x-k8s.io/provider"].hasValue()'
+    message: 'slipway: the deletion of this CRD deletes all objects of its kind, and
+      with them the clusters and machines that they describe'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-losses-definitions
+spec:
+  policyName: slipway-losses-definitions
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-losses-keys
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!request.?options.?fieldManager.orValue("").startsWith("slipway-")'
+    name: others
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: Exists
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - secrets
+  validations:
+  - expression: oldObject.metadata.name != oldObject.metadata.labels["cluster.x-k8s.io/cluster-name"]
+      + string(oldObject.metadata.name).find("(-volume-key|-ca|-etcd|-proxy|-sa|-apiserver-etcd-client)$")
+      || !has(oldObject.data) || oldObject.data.all(k, has(object.data) && k in object.data
+      && object.data[k] == oldObject.data[k])
+    message: 'slipway: this overwrites a key of a cluster, whose nodes and backups
+      still use the earlier one; only a copy can bring it back'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-losses-keys
+spec:
+  policyName: slipway-losses-keys
   validationActions:
   - Warn
 ---

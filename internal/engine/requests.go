@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 )
 
 // request sends an action to an API server. It returns the write that the cache must show before the
@@ -48,6 +49,8 @@ func request(ctx context.Context, writer client.Client, action plan.Action, owne
 		options := []client.DeleteOption{only, client.PropagationPolicy(metav1.DeletePropagationBackground)}
 		if action.Immediately {
 			options = append(options, client.GracePeriodSeconds(0))
+		} else if action.Ref.Cluster.Name == "" { // the controllers delete no Pods in the management cluster
+			options = append(options, protection.Checked)
 		}
 		if err := writer.Delete(ctx, object, options...); err != nil {
 			return nil, client.IgnoreNotFound(err)

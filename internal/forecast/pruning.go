@@ -115,9 +115,10 @@ func (s *Simulator) prune(ctx context.Context, deletions []Deletion) error {
 	}
 	p := &s.pruned
 	p.names, p.clusters, p.machines = sets.New[string](), sets.New[types.NamespacedName](), s.machinesByOwner()
+	index := s.protectionIndex()
 	for _, deletion := range deletions {
 		object := cmp.Or(s.Store.Find(deletion.Object.GroupVersionKind().GroupKind(), client.ObjectKeyFromObject(deletion.Object)), deletion.Object)
-		refusal := cmp.Or(s.protectionOf(object), deletion.Refusal)
+		refusal := cmp.Or(s.protectionOf(object), neededByProtected(index, object), deletion.Refusal)
 		p.changes = append(p.changes, Change{Object: objectName(object), Deleted: refusal == "", Refused: refusal != ""})
 		if refusal != "" {
 			p.lose("%s is pruned, but the API refuses its deletion: %s", objectName(object), refusal)

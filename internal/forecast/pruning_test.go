@@ -69,11 +69,14 @@ func TestPrunedMachines(t *testing.T) {
 	const cluster = "{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: demo, annotations: {%s: '%t'}}}"
 	s.forceApply(t, fmt.Sprintf(cluster, clusterv1.DeletionProtectionAnnotation, true))
 	s.run(t)
-	for _, id := range []string{"Cluster/demo", "Namespace/default", "KubeadmControlPlane/" + s.clusterObjects()[0].Spec.ControlPlaneRef.Name} {
+	for _, id := range []string{"Cluster/demo", "Namespace/default", "KubeadmControlPlane/" + s.clusterObjects()[0].Spec.ControlPlaneRef.Name,
+		"MachineDeployment/demo-workers", "Secret/demo-ca", "Machine/" + s.machineObjects()[0].Name,
+	} {
 		s.expectPruning(t, id, nil, []string{"No machine is"},
 			"the API refuses its deletion: Cluster default/demo is protected", ": deletion refused", "Blocked DeletionRefused", "!is deleted")
 	}
 	s.expectPruning(t, "Namespace/default", []string{fmt.Sprintf(cluster, clusterv1.DeletionProtectionAnnotation, false)}, nil, "default: deleted")
+	s.expectPruning(t, "Secret/demo-ca", []string{fmt.Sprintf(cluster, clusterv1.DeletionProtectionAnnotation, false)}, nil, "demo-ca: deleted")
 }
 
 func TestPrunedPolicies(t *testing.T) {

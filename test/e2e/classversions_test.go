@@ -22,6 +22,7 @@ func TestClassVersions(t *testing.T) {
 	c.must(c.network.Start(t.Context(), stranger))
 	file := c.productionFile(version)
 	file.replace(builtin.Hosts, builtin.HostsV1)
+	file.replace(protectionLines, "") // a protected cluster would keep its pruned settings
 	file.replace("      replicas: 3\n", "      replicas: 1\n    workers:\n      machineDeployments:\n      - {class: worker, name: general, replicas: 1}\n")
 	file.addVariable("nodeLabels", "{disk: fast}")
 	file.addVariable("kubeletFlags", `{max-pods: "100"}`)

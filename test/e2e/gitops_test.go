@@ -30,8 +30,8 @@ func TestFromGit(t *testing.T) {
 		err = cmp.Or(err, exec.Command("cp", "-a", filepath.Join(cache, part), own).Run())
 	}
 	example, unread := os.ReadFile(repoRoot + "/examples/production.yaml")
-	if err = cmp.Or(err, unread); err != nil || bytes.Count(example, []byte("\n")) > 30 {
-		t.Fatalf("the example has more than 30 lines, or: %v", err)
+	if err = cmp.Or(err, unread); err != nil || bytes.Count(example, []byte("\n")) > 32 {
+		t.Fatalf("the example has more than 32 lines, or: %v", err)
 	}
 	t.Setenv("SLIPWAY_CACHE", own)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}

@@ -190,9 +190,10 @@ func (m *managementCluster) applyWithBootstrap(manifests, bootstrap string) {
 	m.mustKubectl(strings.Join(documents, "---\n"), "apply", "--server-side", "-f", "-")
 }
 
-// deleteAndCompare deletes a cluster, and expects all hosts to be as they were.
+// deleteAndCompare deletes a cluster, also a protected one, and expects all hosts to be as they were.
 func (p *hostPool) deleteAndCompare(name string) {
 	p.t.Helper()
+	p.liftProtection(name)
 	p.mustSlipway("delete", "cluster", name, "--wait=5m")
 	for _, name := range slices.Sorted(maps.Keys(p.hosts)) {
 		p.expectAsBefore(p.hosts[name])

@@ -85,6 +85,7 @@ func TestProductionPath(t *testing.T) {
 		target.mustKubectl("", "wait", "clustersettings/prod", "--for=condition=SettingsApplied", "--timeout=3m")
 		target.mustSlipway("snapshot", "create", "prod")
 		w.mustKubectl(t, "", "delete", "statefulsets,pvc", "--all")
+		target.liftProtection("prod")
 		target.mustKubectl("", "delete", "cluster", "prod", "--timeout=6m")
 		for _, host := range hosts {
 			if got := pool.on(host, firewallState); got != rules[host.Name] {

@@ -146,6 +146,9 @@ func (p *pivotTest) updateControllers() {
 func (p *pivotTest) expectNoDeletion() {
 	p.t.Helper()
 	p.own.expectRefusal(p.own.kubectl("", "delete", "kubeadmcontrolplanes", "--all", "--dry-run=server"), "is protected from deletion")
+	for _, object := range []string{"secret/" + p.home.key.Name + "-ca", "crd/clusters.cluster.x-k8s.io"} {
+		p.own.expectRefusal(p.own.kubectl("", "delete", object, "--dry-run=server"), "is protected from deletion")
+	}
 	p.own.mustKubectl("", "annotate", "cluster", p.home.key.Name, clusterv1.DeletionProtectionAnnotation+"-")
 	p.own.expectRefusal(p.own.slipway("delete", "cluster", p.home.key.Name), "cannot delete itself", "slipway move")
 }

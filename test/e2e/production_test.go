@@ -41,6 +41,7 @@ func TestProduction(t *testing.T) {
 	})
 	c.step("safe defaults", c.w.testSafeDefaultsOnHosts)
 	c.step("volumes", c.w.testVolumes)
+	c.step("protection", c.testProtection)
 	c.step("second apply", func(t *testing.T) { c.testSecondApply(t, file) })
 	c.deleteAndCompare("prod")
 }

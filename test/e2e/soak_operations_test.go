@@ -35,7 +35,7 @@ var soakOperations = []soakStep{
 	{name: "extract", since: 241, do: undisturbed((*soak).extractObjects), harmless: true},
 }
 
-// pruneAndRevert deletes all settings and brings them back in time, and then prunes an exception.
+// pruneAndRevert deletes all settings and brings them back in time, and then prunes an exception, whose values a protected cluster would keep.
 const pruneAndRevert = `set -e
 kubectl get clustersettings -o yaml >settings.yaml
 kubectl delete clustersettings --all; sleep 2
@@ -44,8 +44,11 @@ echo '{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata:
   spec: {clusterName: prod, priority: 1, resetOnRemoval: true, updateStrategy: InPlaceOnly, volumes: {allowOutage: false}}}' >exception.yaml
 slipway apply -f exception.yaml --yes --wait=2m
 slipway describe cluster prod | grep ClusterSettings/exception
+protected=$(kubectl get cluster prod -o 'jsonpath={.metadata.annotations.slipway\.dev/deletion-protection}')
+kubectl annotate cluster prod slipway.dev/deletion-protection-
 kubectl delete -f exception.yaml
-timeout 120 sh -c 'while slipway describe cluster prod | grep ClusterSettings/exception; do sleep 2; done'`
+timeout 120 sh -c 'while slipway describe cluster prod | grep ClusterSettings/exception; do sleep 2; done'
+[ -z "$protected" ] || kubectl annotate cluster prod slipway.dev/deletion-protection=true`
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
 
@@ -179,6 +182,7 @@ func (s *soak) replaceHost(host *testhosts.Host) {
 		s.client.giveUp(time.Time{}, time.Now())
 		s.mustShell("slipway volume discard --yes " + machine)
 	}
+	s.mustShell("kubectl annotate --overwrite machine " + machine + " slipway.dev/deletion-protection=false")
 	s.mustShell("kubectl delete machine --timeout=8m " + machine)
 	s.waitForCluster(s.w.key, 3, workers)
 	if hasDatabase {

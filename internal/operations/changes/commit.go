@@ -114,8 +114,12 @@ func (p Planner) planDeletion(ctx context.Context, id identity) (_ *forecast.Del
 	}
 	deletion := &forecast.Deletion{Object: &unstructured.Unstructured{Object: map[string]any{"metadata": metadata}}}
 	deletion.Object.SetGroupVersionKind(mapping.GroupVersionKind)
-	// The tool has rights of its own, and the same commit may lift a protection.
-	switch err := p.Client.Delete(ctx, deletion.Object.DeepCopy(), client.DryRunAll); {
+	// The tool has rights of its own, and the same commit may lift a protection, which the forecast checks for all but CRDs.
+	options := []client.DeleteOption{client.DryRunAll}
+	if live.Namespace != "" {
+		options = append(options, protection.Checked)
+	}
+	switch err := p.Client.Delete(ctx, deletion.Object.DeepCopy(), options...); {
 	case client.IgnoreNotFound(err) == nil, foreign.LacksRightToDelete(err), protection.LiftedByAnnotation(foreign.ForbiddenByPolicy(err)):
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
 		deletion.Refusal = phrase.OneLine(operations.InnermostText(err))

@@ -17,9 +17,17 @@ import (
 
 const name = "slipway-deletion-protection"
 
-// Objects returns the policies with their bindings.
-func Objects() []client.Object {
-	return slices.Concat(objectPolicy(), namespacePolicy(), hostsPolicy(), RecordObjects(), ReplicasObjects())
+// Finalizer keeps the Guards in force while a Cluster is protected.
+const Finalizer = clusterv1.DeletionProtectionAnnotation
+
+// Objects returns the policies with their bindings. controllers are the names of the controllers' users.
+func Objects(controllers []string) []client.Object {
+	return slices.Concat(Guards(controllers), hostsPolicy(), RecordObjects(), ReplicasObjects(), warningObjects(controllers))
+}
+
+// Guards returns the policies and bindings on which the protection of a Cluster depends.
+func Guards(controllers []string) []client.Object {
+	return slices.Concat(objectPolicy(), namespacePolicy(), dependenciesPolicy(controllers), definitionsPolicy(controllers))
 }
 
 // LiftedByAnnotation reports whether a policy refuses deletions only while a Cluster has the annotation that protects it.
@@ -35,9 +43,7 @@ func objectPolicy() []client.Object {
 	policy := newPolicy(name, admissionv1.Fail, deletionsOf("*", "*"), refuseProtected("oldObject", `request.kind.kind + " " + oldObject.metadata.name`, holder))
 	clusters, parts := newBinding(name, policy), newBinding(name+"-parts", policy)
 	clusters.Spec.MatchResources = deletionsOf(clusterv1.GroupVersion.Group, "clusters")
-	parts.Spec.MatchResources = &admissionv1.MatchResources{ObjectSelector: &metav1.LabelSelector{
-		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: clusterv1.ClusterNameLabel, Operator: metav1.LabelSelectorOpExists}},
-	}}
+	parts.Spec.MatchResources = &admissionv1.MatchResources{ObjectSelector: withClusterLabel(metav1.LabelSelectorOpExists)}
 	return []client.Object{policy, clusters, parts}
 }
 

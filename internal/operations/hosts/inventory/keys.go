@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 )
@@ -176,7 +177,7 @@ func (v Inventory) removeUnusedKeys(ctx context.Context, names []string) error {
 		if slices.Contains(used, name) || !ownSecretName.MatchString(name) {
 			continue
 		}
-		err := v.Client.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: name}})
+		err := v.Client.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: name}}, protection.Checked)
 		if err == nil {
 			v.Report("Secret %s is deleted, because no Host uses its key.", name)
 		} else if !apierrors.IsNotFound(err) {

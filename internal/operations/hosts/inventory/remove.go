@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 )
 
 // Remove deletes Hosts without a machine, and the keys that only they use. It changes nothing on the hosts. force also permits
@@ -29,7 +30,7 @@ func (v Inventory) Remove(ctx context.Context, names []string, force bool) error
 	for i := range selected {
 		host := &selected[i]
 		if err := v.whileUnchanged(ctx, host, func() error {
-			return v.Client.Delete(ctx, host, client.Preconditions{UID: &host.UID, ResourceVersion: &host.ResourceVersion})
+			return v.Client.Delete(ctx, host, client.Preconditions{UID: &host.UID, ResourceVersion: &host.ResourceVersion}, protection.Checked)
 		}); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("remove Host %s: %w", host.Name, err)
 		}

@@ -93,6 +93,11 @@ func (a Advisor) guardDeletion(machine *clusterv1.Machine, deletion Suggestion) 
 		steps = append(steps, advice("it is protected from deletion:"), run("kubectl annotate machine.%s %s%s %s-",
 			clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), protection.Key(machine)))
 	}
+	if a.Tree.Cluster != nil && protection.Protected(a.Tree.Cluster) && !protection.HasConsent(machine) {
+		steps = append(steps, advice("its Cluster is protected from deletion, so allow the deletion of this Machine:"),
+			run("kubectl annotate --overwrite machine.%s %s%s %s",
+				clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), protection.Consent))
+	}
 	if volumes.Held(machine) {
 		steps = append(steps, advice("this loses the data of "+volumes.Names(volumes.AtRisk(machine))+":"), discard(machine))
 	}

@@ -98,6 +98,9 @@ func (o Options) stopControllers(ctx context.Context, r *record) error {
 }
 
 func (o Options) restoreAPI(ctx context.Context, r *record) error {
+	if err := o.endProtection(ctx); err != nil {
+		return err
+	}
 	for _, created := range slices.Backward(r.Created) {
 		if err := created.delete(ctx, o.Client); err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 )
 
 // confirmCopies waits until the target's controllers see the copies. Each kind has a cache of its own, so a controller could otherwise
@@ -29,7 +30,7 @@ func (m *mover) confirmCopies(ctx context.Context, jobs []*job) error {
 			if !isDeleted(o) {
 				continue
 			}
-			if err := m.Target.Delete(ctx, nameOf(o)); client.IgnoreNotFound(err) != nil {
+			if err := m.Target.Delete(ctx, nameOf(o), protection.Checked); client.IgnoreNotFound(err) != nil {
 				return refusedBy(err, o)
 			}
 		}

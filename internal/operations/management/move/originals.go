@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 )
 
 // collectionTimeout keeps a suspended command from deleting by an old list. The server deletes a collection by names, not by UIDs.
@@ -166,7 +167,7 @@ func deleteCollection(ctx context.Context, c client.Client, objects []*object) (
 	// The revision spares objects that get the label after the list.
 	exact := client.DeleteAllOfOptions{ListOptions: selected}
 	exact.ListOptions.Raw = &metav1.ListOptions{ResourceVersion: list.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchExact}
-	if c.DeleteAllOf(ctx, named(kind, "", ""), &exact, client.PropagationPolicy(metav1.DeletePropagationBackground)) != nil {
+	if c.DeleteAllOf(ctx, named(kind, "", ""), &exact, client.PropagationPolicy(metav1.DeletePropagationBackground), protection.Checked) != nil {
 		return false
 	}
 	// The request has no preconditions, so an object that has got a finalizer since the list is still there.

@@ -40,7 +40,8 @@ func remove(ctx context.Context, c client.Client, o *object) error {
 			return err
 		}
 		uid, version := o.GetUID(), o.GetResourceVersion()
-		err = c.Delete(ctx, nameOf(o), client.Preconditions{UID: &uid, ResourceVersion: &version}, client.PropagationPolicy(metav1.DeletePropagationBackground))
+		err = c.Delete(ctx, nameOf(o), client.Preconditions{UID: &uid, ResourceVersion: &version},
+			client.PropagationPolicy(metav1.DeletePropagationBackground), protection.Checked)
 		if err != nil {
 			return fmt.Errorf("delete %s: %w", refTo(o), err)
 		}
