@@ -64,6 +64,7 @@ func TestMove(t *testing.T) {
 	m.target.patch(&clusterv1.MachineDeployment{}, "memory-workers", `{"spec":{"replicas":3}}`)
 	m.target.waitUntil("scaled", func() string { return m.target.availabilityProblem(3, 3, m.version) })
 	m.source, m.target = m.target, m.source
+	m.source.patch(&clusterv1.Cluster{}, "memory", `{"metadata":{"annotations":{"slipway.dev/deletion-protection":null}}}`) // its refusal would hide another
 	m.testBackup()
 }
 

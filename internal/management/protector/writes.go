@@ -74,14 +74,22 @@ func (p *Protector) writeEntries(ctx context.Context, namespace, text string) er
 // keepPolicies adds or removes the finalizer of each policy and binding. Kubernetes admits every request for these kinds, but enforces them
 // until they are gone. Controllers with rights in some namespaces only may not change policies, which apply to all.
 func (p *Protector) keepPolicies(ctx context.Context, needed bool) error {
+	// Only an administrator may write a binding whose policy is missing, so a policy is created before its bindings, and released after them.
+	ordered := slices.Clone(p.Policies)
+	if !needed {
+		slices.Reverse(ordered)
+	}
 	var failures []error
-	for _, policy := range p.Policies {
+	for _, policy := range ordered {
 		err := p.keepPolicy(ctx, policy, needed)
 		if apierrors.IsForbidden(err) && len(p.Namespaces) > 0 {
 			return nil
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("keep %s %s: %w", policy.GetObjectKind().GroupVersionKind().Kind, policy.GetName(), err))
+		}
+		if err != nil && !needed {
+			break
 		}
 	}
 	return errors.Join(failures...)

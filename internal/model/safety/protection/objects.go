@@ -25,7 +25,7 @@ func Objects(controllers []string) []client.Object {
 	return slices.Concat(Guards(controllers), hostsPolicy(), RecordObjects(), ReplicasObjects(), warningObjects(controllers))
 }
 
-// Guards returns the policies and bindings on which the protection of a Cluster depends.
+// Guards returns the policies and bindings on which the protection of a Cluster depends. Each policy comes before its bindings.
 func Guards(controllers []string) []client.Object {
 	return slices.Concat(objectPolicy(), namespacePolicy(), dependenciesPolicy(controllers), definitionsPolicy(controllers))
 }
