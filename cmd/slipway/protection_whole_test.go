@@ -74,6 +74,8 @@ func TestProtection(t *testing.T) {
 	p.protect(false)
 	p.waitUntil("policies gone", func() string { return p.guardsProblem(false) })
 	p.protect(true)
+	p.mustKubectl("annotate", "configmap", protection.IndexName, "-n", metav1.NamespaceSystem, protection.Consent) // as after an uninstallation
+	p.mustKubectl("delete", "configmap", protection.IndexName, "-n", metav1.NamespaceSystem)
 	p.protect(false)
 	p.mustKubectl("delete", "cluster/memory", "--wait=false")
 	p.waitUntil("deleted", p.remainingObjects)

@@ -152,6 +152,26 @@
   - "policy ValidatingAdmissionPolicyBinding/slipway-deletion-protection-hosts at 90d0f33b"
   - "request to delete Namespace team-c"
 
+- reason: A protected Cluster also keeps its keys, groups, machines, Hosts and CRDs. The annotation with the value false allows the deletion of one of them.
+  prevents: One deleted CRD destroyed all protected clusters, a deleted group took all its workers at once, and a deleted key was lost.
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-deletion-protection-definitions at 3eeffb7f"
+  - "policy ValidatingAdmissionPolicy/slipway-deletion-protection-dependencies at 5c193005"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-deletion-protection-definitions at 025592fd"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-deletion-protection-dependencies at c18a0ae0"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-deletion-protection-dependencies-unlabeled at 172c2772"
+
+- reason: These policies only warn of a loss.
+  refusesNoMore: true
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-losses at 990b8a05"
+  - "policy ValidatingAdmissionPolicy/slipway-losses-definitions at 799b83f7"
+  - "policy ValidatingAdmissionPolicy/slipway-losses-keys at cd04635d"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-losses at 6321e138"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-losses-definitions at a9f84e36"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-losses-keys at cd3f8f22"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-losses-unlabeled at 3bd69279"
+
 - reason: A running Cluster keeps its infrastructure and its control plane. A paused Cluster still takes other references.
   prevents: The Cluster lost the objects that run it, and another control plane started an empty cluster in its place.
   broken:
