@@ -30,7 +30,10 @@ var careOfCommands = map[string][]string{
 		"maintenance override", "provider remove", "registries set", "registries unset", "repair machine", "rollout reboot", "rollout restart",
 		"rollout resume", "rotate authorities", "scale", "scale cluster", "upgrade cluster",
 	},
-	"asks": {"apply", "pivot", "provider install", "recover cluster", "reset", "snapshot restore", "ui", "volume discard", "volume restore"},
+	"asks": {
+		"apply", "pivot", "provider install", "recover cluster", "repair keys", "reset", "snapshot extract", "snapshot restore", "ui", "volume discard",
+		"volume restore",
+	},
 }
 
 func TestEachCommandDeclaresItsCare(t *testing.T) {

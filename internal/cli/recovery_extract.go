@@ -209,14 +209,8 @@ func (t *tool) restoreExtract(ctx context.Context, flags snapshotExtractFlags, f
 	for _, shortfall := range plan.Shortfalls() {
 		t.warnf("%s", shortfall)
 	}
-	if !flags.yes {
-		ask := t.newPrompt(ctx)
-		if ask == nil {
-			return errors.New("there is no terminal to ask; pass --yes")
-		}
-		if confirmed, err := ask.confirm(plan.Question()); !confirmed {
-			return errors.Join(err, errors.New("nothing was restored"))
-		}
+	if err := t.confirmUnless(ctx, flags.yes, plan.Question()); err != nil {
+		return err
 	}
 	var results []string
 	p := newProgress(t.err, t.now)

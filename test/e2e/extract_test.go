@@ -44,8 +44,10 @@ func TestExtractNamespace(t *testing.T) {
 	l.w.volume(t, "backup", "shop/data-postgres-0")
 	saved := strings.TrimSpace(l.mustSlipway("snapshot", "create", "prod"))
 	others := func() string {
-		return l.w.kubectl("", "get", "pods,secrets,configmaps,services,pvc,statefulsets", "-o=jsonpath={.items[*].metadata.resourceVersion}").stdout +
-			l.w.kubectl("", "get", "pods", "-n=kube-system", "-o=jsonpath={.items[*].status.containerStatuses[*].containerID}").stdout
+		// The Pods of volume tasks and of the provisioner come and go, and have no controller.
+		const containers = `-o=jsonpath={.items[?(@.metadata.ownerReferences[0].controller)].status.containerStatuses[*].containerID}`
+		return l.w.kubectl("", "get", "secrets,configmaps,services,pvc,statefulsets", "-o=jsonpath={.items[*].metadata.resourceVersion}").stdout +
+			l.w.kubectl("", "get", "pods", "--all-namespaces", "--field-selector=metadata.namespace!=shop", containers).stdout
 	}
 	before := others()
 	command := []string{"snapshot", "extract", "shop", "--key", filepath.Join(l.folder, "slipway.key")}
@@ -79,7 +81,7 @@ func TestExtractNamespace(t *testing.T) {
 		l.w.mustKubectl(t, "", "delete", "-n=shop", "pods", "-l", "uses=postgres")
 		l.expectInShop(sum, "1000|500500")
 	})
-	if after := others(); after != before {
+	if after := others(); after != before || !strings.Contains(after, "containerd://") {
 		t.Errorf("the other namespaces had the versions and containers %s, and have %s", before, after)
 	}
 	l.expectRows("empty 1")

@@ -12,8 +12,8 @@ const (
 	// ManagementIDAnnotation on a moved infrastructure cluster is the id of the management cluster that created it. Its containers and
 	// their network keep that id.
 	ManagementIDAnnotation = "slipway.dev/management-id"
-	// DeletionProtectionAnnotation with any value except "false" makes the API refuse to delete a Cluster, its control plane and its
-	// infrastructure cluster.
+	// DeletionProtectionAnnotation with any value except "false" makes the API refuse to delete a Cluster, and the keys, machines, Hosts and
+	// CRDs that it needs. With "false" on one of these objects, it allows the deletion of that object.
 	DeletionProtectionAnnotation = "slipway.dev/deletion-protection"
 
 	// BlockMoveAnnotation is set by a provider that has not yet stopped its work on an object. A move waits until it is gone.
