@@ -90,7 +90,8 @@ func (f *testManagement) must(err error) {
 }
 
 func (p protectionTest) kubectl(input string, arguments ...string) (string, error) {
-	arguments = append([]string{"--kubeconfig", p.kubeconfig, "--cache-dir", filepath.Join(filepath.Dir(p.kubeconfig), "kubectl"), "-n", p.namespace}, arguments...)
+	cache := filepath.Join(filepath.Dir(p.kubeconfig), "kubectl")
+	arguments = append([]string{"--kubeconfig", p.kubeconfig, "--cache-dir", cache, "-n", p.namespace}, arguments...)
 	command := exec.CommandContext(p.Context(), filepath.Join(programs.Binaries(p), "kubectl"), arguments...)
 	command.Stdin = strings.NewReader(input)
 	output, err := command.CombinedOutput()
@@ -129,7 +130,8 @@ func (p protectionTest) addDependencies() {
 		fmt.Sprintf(host, "used", login("ssh")+", jump: {"+login("jump")+"}, claim: {id: '1', cluster: memory, machine: m, phase: Active}"),
 		fmt.Sprintf(host, "spare", login("unused")),
 		`{apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {name: hourly}, spec: {clusterSelector: {}, keySecret: {name: age},
-  recipients: [age1` + strings.Repeat("q", 58) + `], store: {s3: {endpoint: "http://` + silent.Addr().String() + `", bucket: etcd, credentialsSecret: {name: bucket}}}}}`,
+  recipients: [age1` + strings.Repeat("q", 58) + `],
+  store: {s3: {endpoint: "http://` + silent.Addr().String() + `", bucket: etcd, credentialsSecret: {name: bucket}}}}}`,
 		`{apiVersion: v1, kind: Secret, metadata: {name: memory-volume-key}, stringData: {key: a}}`,
 	}
 	for _, name := range append([]string{"unused"}, referredKeys...) {

@@ -196,7 +196,9 @@ func TestPlansArePure(t *testing.T) {
 	impureImports := regexp.MustCompile(`^(os|net|net/http|math/rand|math/rand/v2|crypto/rand|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)$|^(os|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)/`)
 	impureCalls := []string{"time.Now", "time.Since", "time.Until", "time.Sleep", "time.After", "time.Tick", "metav1.Now"}
 	// Pure code may use these names of impure packages, and the types of kubeconfigs.
-	pureNames := []string{"net.JoinHostPort", "net.SplitHostPort", "net.ParseIP", "clientcmd.Load", "clientcmd.Write", "client.Object", "client.GracePeriodSeconds"}
+	pureNames := []string{
+		"net.JoinHostPort", "net.SplitHostPort", "net.ParseIP", "clientcmd.Load", "clientcmd.Write", "client.Object", "client.GracePeriodSeconds",
+	}
 	for _, path := range decidingFiles(t) {
 		set, file := parse(t, path)
 		impure := map[string]bool{}

@@ -73,8 +73,10 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"host with volume":     {with(held, silent, off), "^Host server-a", "^..slipway host check .*discard a .* lose-data.*delete machine", ""},
 		"no quorum to delete":  {with(held, unready("b", silent, off)...), "^Host server-a", "host check", "lose-data"},
 		"protected":            {with(held, silent, off, "Machine/a @"+clusterv1.DeletionProtectionAnnotation+" true"), "", "protection-'? manual.*delete", ""},
-		"protected cluster":    {with(held, silent, off, "Cluster/demo @"+clusterv1.DeletionProtectionAnnotation+" true"), "", "protection=false'? manual.*delete", ""},
-		"quorum lost":          {[]string{lost, off, "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^[^|]*Host server-a", "recover", "delete"},
+		"protected cluster": {
+			with(held, silent, off, "Cluster/demo @"+clusterv1.DeletionProtectionAnnotation+" true"), "", "protection=false'? manual.*delete", "",
+		},
+		"quorum lost": {[]string{lost, off, "Cluster/demo EtcdQuorumLost True QuorumLost"}, "^[^|]*Host server-a", "recover", "delete"},
 		"jump host lost": {
 			[]string{lost, off, "HostMachine/a slipway.dev/JumpHostFails True JumpHostFails", "Cluster/demo EtcdQuorumLost True QuorumLost"},
 			"^Host server-a", "host check", "recover",
