@@ -214,6 +214,11 @@ func (p protectionTest) testOtherControllers() {
 		p.Fatalf("delete all Machines: %v", err)
 	}
 	got := p.mustKubectl("patch", "secret/memory-ca", "--dry-run=server", "-p", `{"stringData":{"tls.key":"other"}}`)
+	ofHost := p.mustKubectl("patch", "secret", "ssh", "--dry-run=server", "-p", `{"stringData": {"key": "b"}}`)
+	unused := p.mustKubectl("patch", "secret", "unused", "--dry-run=server", "-p", `{"stringData": {"key": "b"}}`)
+	if !strings.Contains(ofHost, "overwrites a key") || strings.Contains(unused, "Warning") {
+		p.Errorf("the change of an SSH key prints %q, and that of an unused one %q", ofHost, unused)
+	}
 	if !strings.Contains(got, "overwrites a key") {
 		p.Errorf("a changed key gets no warning: %s", got)
 	}

@@ -83,7 +83,7 @@ func (u *partsTest) ask(arguments string) string {
 	if err != nil {
 		u.Fatalf("kubectl %s: %v\n%s", arguments, err, output)
 	}
-	return string(output)
+	return output
 }
 
 func (u *partsTest) machines() string {

@@ -125,6 +125,6 @@ func (m *managementCluster) connectMachines(target targetFlags) (_ access.Provid
 	connector, pool := containers.NewConnector(options), remote.NewPool()
 	return access.Providers{dockermachine.Access{Connector: connector, Objects: m.client}, hostops.NewClient(pool, m.client)}, func() {
 		pool.Close()
-		connector.Close()
+		_ = connector.Close()
 	}
 }

@@ -40,7 +40,9 @@ func (t *tool) effectsOf(ctx context.Context, m *managementCluster, cluster *clu
 	if cluster.Name == "" || t.wiring.SimulatedControllers == nil {
 		return nil
 	}
-	effects, err := t.newPlanner(m, planFlags{timeout: effectsTimeout}).EffectsOf(ctx, cluster, object, patch)
+	limited, cancel := context.WithTimeout(ctx, effectsTimeout)
+	defer cancel()
+	effects, err := t.newPlanner(m, planFlags{timeout: effectsTimeout}).EffectsOf(limited, cluster, object, patch)
 	if err != nil && ctx.Err() == nil {
 		t.printNote("there is no forecast of the machines that this affects: %s", phrase.OneLine(operations.ErrorText(err)))
 	}

@@ -116,7 +116,8 @@ func (t *tool) extractSnapshot(ctx context.Context, flags snapshotExtractFlags, 
 }
 
 // openExtract returns a target only if the cluster is needed, or can explain the short name of a kind.
-func (t *tool) openExtract(ctx context.Context, flags snapshotExtractFlags, selectors []extract.Selector) (source extract.Source, target extract.Target, err error) {
+func (t *tool) openExtract(ctx context.Context, flags snapshotExtractFlags, selectors []extract.Selector,
+) (source extract.Source, target extract.Target, err error) {
 	source.Name, source.Skipped = flags.from, func(sentence string) { fmt.Fprintln(t.err, terminal.EscapeLine(sentence)+".") }
 	source.Reading = func(info snapshots.Info) {
 		fmt.Fprintf(t.err, "Reading snapshot %s, saved %s ago (%s) ...\n", info.Name, age(t.now(), info.Time), volumes.Size(info.Size))

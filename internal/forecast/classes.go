@@ -138,7 +138,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		return forecast, err
 	}
 	simulator.visible = visible
-	protected, had := simulator.protections(), simulator.assets()
+	protected, had, index := simulator.protections(), simulator.assets(), simulator.protectionIndex(nil)
 	var newClusters []*unstructured.Unstructured // they belong to no wave
 	for _, dryRun := range options.DryRuns {
 		if dryRun.Before == nil && dryRun.After.GetKind() == clusterv1.ClusterKind {
@@ -147,7 +147,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 			simulator.Store.AcceptDryRun(dryRun.After)
 		}
 	}
-	if err := simulator.prune(ctx, options.Deletions); err != nil {
+	if err := simulator.prune(ctx, options.Deletions, index); err != nil {
 		return forecast, err
 	}
 	clusters = simulator.finishDeletions(clusters)

@@ -129,7 +129,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	if err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
-	protected, had := simulator.protections(), simulator.assets()
+	protected, had, index := simulator.protections(), simulator.assets(), simulator.protectionIndex(nil)
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)
 	}
@@ -139,7 +139,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	simulator.awaitsWindows = len(simulator.policies()) > 0
 	before, stranded := simulator.machineObjects(), simulator.strandedBudgets()
-	if err := simulator.prune(ctx, options.Deletions); err != nil {
+	if err := simulator.prune(ctx, options.Deletions, index); err != nil {
 		return forecast, err
 	}
 	simulator.addEndedProtections(&forecast, protected)

@@ -109,13 +109,13 @@ func (p *pruning) goesWithCluster(object *unstructured.Unstructured) bool {
 }
 
 // prune deletes objects from the copy, after the applied ones have arrived there. It names the losses that need no simulation.
-func (s *Simulator) prune(ctx context.Context, deletions []Deletion) error {
+func (s *Simulator) prune(ctx context.Context, deletions []Deletion, earlier protection.Index) error {
 	if len(deletions) == 0 {
 		return nil
 	}
 	p := &s.pruned
 	p.names, p.clusters, p.machines = sets.New[string](), sets.New[types.NamespacedName](), s.machinesByOwner()
-	index := s.protectionIndex()
+	index := s.protectionIndex(earlier)
 	for _, deletion := range deletions {
 		object := cmp.Or(s.Store.Find(deletion.Object.GroupVersionKind().GroupKind(), client.ObjectKeyFromObject(deletion.Object)), deletion.Object)
 		refusal := cmp.Or(s.protectionOf(object), neededByProtected(index, object), deletion.Refusal)

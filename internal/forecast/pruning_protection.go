@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/protection"
 )
 
-// protectionIndex returns the index that the controllers would write for the copy.
-func (s *Simulator) protectionIndex() protection.Index {
+// protectionIndex returns the index that the controllers would write for the copy, after an earlier one.
+func (s *Simulator) protectionIndex(earlier protection.Index) protection.Index {
 	return protection.NewIndex(protection.Fleet{
 		Clusters: storedAs[clusterv1.Cluster](s, clusterGroupKind), Hosts: storedAs[hostsv1.Host](s, hostGroupKind),
 		ControlPlanes:    storedAs[controlplanev1.KubeadmControlPlane](s, controlplanev1.GroupVersion.WithKind(controlplanev1.KubeadmControlPlaneKind).GroupKind()),
 		SnapshotPolicies: storedAs[etcdv1.EtcdSnapshotPolicy](s, snapshotPolicyKind.GroupKind()), VolumePolicies: s.volumePolicies(),
-	}, nil)
+	}, earlier)
 }
 
 func storedAs[T any](s *Simulator, kind schema.GroupKind) (all []T) {

@@ -75,6 +75,12 @@ func TestPrunedMachines(t *testing.T) {
 		s.expectPruning(t, id, nil, []string{"No machine is"},
 			"the API refuses its deletion: Cluster default/demo is protected", ": deletion refused", "Blocked DeletionRefused", "!is deleted")
 	}
+	// The earlier snapshots still need the credentials that a commit replaces.
+	const policy = "{apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {namespace: default, name: all}, " +
+		"spec: {store: {s3: {credentialsSecret: {name: %s}}}}}"
+	s.forceApply(t, fmt.Sprintf(policy, "old"))
+	s.forceApply(t, "{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: old}}")
+	s.expectPruning(t, "Secret/old", []string{fmt.Sprintf(policy, "new")}, nil, "old: deletion refused")
 	s.expectPruning(t, "Namespace/default", []string{fmt.Sprintf(cluster, clusterv1.DeletionProtectionAnnotation, false)}, nil, "default: deleted")
 	s.expectPruning(t, "Secret/demo-ca", []string{fmt.Sprintf(cluster, clusterv1.DeletionProtectionAnnotation, false)}, nil, "demo-ca: deleted")
 }

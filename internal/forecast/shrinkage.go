@@ -43,7 +43,7 @@ func (s *Simulator) addShrinkage(f *Forecast, before map[client.ObjectKey]*asset
 		workers.add(cluster, fewerWorkers(had, has, s.pruned.names)...)
 		redundancy.add(cluster, lessRedundancy(had, has)...)
 		addresses.add(cluster, slices.Concat(fewerAddresses(had, has), leavingServers(had, has, replaced[key.String()]))...)
-		backups.add(cluster, weakerBackups(key, had, has, secrets)...)
+		backups.add(cluster, slices.Concat(weakerBackups(key, had, has, secrets), s.replacedKeys(key, secrets))...)
 	}
 	f.Shrinkage = Shrinkage{workers.lines(), redundancy.lines(), addresses.lines(), backups.lines()}
 	f.Losses = slices.Concat(f.Losses, f.Shrinkage.Workers, f.Shrinkage.Redundancy, f.Shrinkage.Addresses, f.Shrinkage.Backups)

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
@@ -38,6 +40,20 @@ func (s *Simulator) replacedSecrets(dryRuns []DryRunResult) sets.Set[client.Obje
 		}
 	}
 	return replaced
+}
+
+// replacedKeys names the keys that the machines and the snapshots of a running Cluster still need.
+func (s *Simulator) replacedKeys(cluster client.ObjectKey, replaced sets.Set[client.ObjectKey]) (lost []string) {
+	for _, purpose := range credentials.Purposes() {
+		key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.SecretName(cluster.Name, purpose)}
+		isPruned := slices.ContainsFunc(s.pruned.objects, func(object *unstructured.Unstructured) bool {
+			return isKind(object, secretKind.GroupKind()) && client.ObjectKeyFromObject(object) == key
+		})
+		if replaced.Has(key) && !isPruned { // the pruning names its own losses
+			lost = append(lost, fmt.Sprintf("Secret %s gets other data, although the machines and the snapshots use its present key; keep a copy of it.", key.Name))
+		}
+	}
+	return lost
 }
 
 // weakerBackups compares the policies that apply before and after. addEndedProtections names a policy without a successor.

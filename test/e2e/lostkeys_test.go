@@ -13,6 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
@@ -42,7 +43,7 @@ func (r *restoreTest) testLostKeys(t *testing.T) {
 			t.Fatalf("Secret %s has other data, or the owners %v in place of %v", before.Name, after.OwnerReferences, before.OwnerReferences)
 		}
 		eventually(t, 3*time.Minute, "why accepts "+before.Name, func() string {
-			if got := r.slipway("why", "cluster/demo"); strings.Contains(got.stdout, before.Name) {
+			if got := r.slipway("why", "cluster/demo"); got.stdout == "" || strings.Contains(got.stdout, before.Name) {
 				return got.String()
 			}
 			return ""
@@ -61,13 +62,15 @@ func (r *restoreTest) testLostKeys(t *testing.T) {
 	other, err := credentials.NewPair(credentials.ServiceAccount, credentials.ECDSAP256, 0, time.Now(), rand.Reader)
 	if err == nil {
 		wrong := credentials.PairSecret(sa.Namespace, "demo", credentials.ServiceAccount, other)
-		wrong.OwnerReferences = sa.OwnerReferences
+		wrong.OwnerReferences, wrong.Data[hardening.Entry] = sa.OwnerReferences, sa.Data[hardening.Entry]
 		err = r.api.Create(t.Context(), wrong)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Log(r.mustSlipway(strings.Fields(advice("repair keys demo --overwrite") + " --yes")...))
+	overwrite := advice("repair keys demo --overwrite")
+	expectParts(t, strings.Join(strings.Fields(r.slipway("why", "cluster/demo").stdout), " "), "another key than the running cluster")
+	t.Log(r.mustSlipway(strings.Fields(overwrite + " --yes")...))
 	expectBack(sa)
 
 	r.mustKubectl("", "delete", "secret", ca.Name)

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
@@ -35,7 +36,17 @@ func isForeignKey(ctx context.Context, reader engine.Reader, s Snapshot, purpose
 	if !canAsk || !changed || !recordedInitialized(s) {
 		return false
 	}
-	trust, known := credentials.TrustOfServer(purpose, s.ControlPlane.Spec.KubeadmConfigSpec, func(path string) []byte {
+	// The API servers keep a flag that has left the spec until their rollout, which a block would prevent.
+	specs := []bootstrapv1.KubeadmConfigSpec{s.ControlPlane.Spec.KubeadmConfigSpec}
+	for _, machine := range s.Machines {
+		if config := s.Objects[machine.Name].Config; config != nil {
+			specs = append(specs, config.Spec)
+		}
+	}
+	if slices.ContainsFunc(specs, func(spec bootstrapv1.KubeadmConfigSpec) bool { return !credentials.ServerUsesSecret(purpose, spec) }) {
+		return false
+	}
+	trust, known := credentials.TrustOfServer(purpose, specs[0], func(path string) []byte {
 		return documents.Document(ctx, client.ObjectKeyFromObject(s.Cluster), path)
 	})
 	return known && !trust.Accepts(secret.Data[credentials.CertKey])

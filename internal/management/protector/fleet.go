@@ -5,8 +5,10 @@ package protector
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -51,6 +53,12 @@ func (p *Protector) readFleet(ctx context.Context) (fleet protection.Fleet, err 
 	clusters, hosts, ofSnapshots, ofVolumes := &clusterv1.ClusterList{}, &hostsv1.HostList{}, &etcdv1.EtcdSnapshotPolicyList{}, &storagev1.VolumePolicyList{}
 	list(clusters, true)
 	list(hosts, p.WithHosts)
+	isOnHosts := func(cluster clusterv1.Cluster) bool {
+		return cluster.Spec.InfrastructureRef.Kind == hostsv1.HostClusterKind
+	}
+	if !p.WithHosts && slices.ContainsFunc(clusters.Items, isOnHosts) {
+		p.readForeignHosts(ctx, hosts)
+	}
 	list(ofSnapshots, p.WithSnapshots)
 	list(ofVolumes, p.WithVolumes)
 	used := kindsInUse{}
@@ -80,6 +88,16 @@ func (p *Protector) readFleet(ctx context.Context) (fleet protection.Fleet, err 
 	}
 	fleet.Definitions, err = p.readDefinitions(ctx, used)
 	return fleet, err
+}
+
+// readForeignHosts is for Hosts that another process manages. Their kind or the right to it may be missing, which must not end the
+// protection of all else.
+func (p *Protector) readForeignHosts(ctx context.Context, hosts *hostsv1.HostList) {
+	ctx, cancel := context.WithTimeout(ctx, retryInterval)
+	defer cancel()
+	if err := p.Cache.List(ctx, hosts, client.UnsafeDisableDeepCopy); err != nil && !meta.IsNoMatchError(err) {
+		p.Log.Error(err, "the SSH keys of Hosts are not protected from deletion")
+	}
 }
 
 // kindsInUse has the kinds of providers for each protected Cluster.

@@ -64,16 +64,25 @@ func TrustOfServer(purpose Purpose, spec bootstrapv1.KubeadmConfigSpec, get func
 	}
 	trust := Trust{By: "the API server"}
 	switch {
-	case purpose == ServiceAccount && !overrides(spec, purpose, "service-account-key-file", "service-account-signing-"):
+	case !ServerUsesSecret(purpose, spec):
+	case purpose == ServiceAccount:
 		_ = json.Unmarshal(get("/openid/v1/jwks"), &answer) // another answer has no keys
 		for _, key := range answer.Keys {
 			trust.IDs = append(trust.IDs, key.Kid)
 		}
-	case purpose == FrontProxyCA && !overrides(spec, purpose, "requestheader-client-ca-file"):
+	case purpose == FrontProxyCA:
 		_ = json.Unmarshal(get("/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"), &answer)
 		trust.IDs = keyIDs([]byte(answer.Data["requestheader-client-ca-file"]))
 	}
 	return trust, len(trust.IDs) > 0
+}
+
+// ServerUsesSecret is false if a spec gives the API server other files for a purpose than the ones from the cluster's Secret.
+func ServerUsesSecret(purpose Purpose, spec bootstrapv1.KubeadmConfigSpec) bool {
+	if purpose == ServiceAccount {
+		return !overrides(spec, purpose, "service-account-key-file", "service-account-signing-")
+	}
+	return purpose != FrontProxyCA || !overrides(spec, purpose, "requestheader-client-ca-file")
 }
 
 // overrides reports whether a flag, a patch or a file of the user replaces a pair.
@@ -83,7 +92,10 @@ func overrides(spec bootstrapv1.KubeadmConfigSpec, purpose Purpose, flags ...str
 		return slices.ContainsFunc(flags, func(flag string) bool { return strings.Contains(text, flag) })
 	}
 	return slices.ContainsFunc(spec.ClusterConfiguration.APIServer.ExtraArgs, func(arg bootstrapv1.Arg) bool { return hasFlag(arg.Name) }) ||
-		slices.ContainsFunc(spec.Files, func(file bootstrapv1.File) bool { return path.Clean(file.Path) == cert || hasFlag(file.Content) })
+		slices.ContainsFunc(spec.Files, func(file bootstrapv1.File) bool {
+			isHiddenPatch := strings.HasPrefix(path.Base(file.Path), "kube-apiserver") && (file.Encoding != "" || file.ContentFrom.Secret.Name != "")
+			return path.Clean(file.Path) == cert || hasFlag(file.Content) || isHiddenPatch
+		})
 }
 
 // LooksGenerated reports whether a valid pair has the form that Slipway and kubeadm generate. Other pairs are a user's own.

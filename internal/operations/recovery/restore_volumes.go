@@ -67,6 +67,9 @@ func RestoreVolumes(ctx context.Context, tasks volumeops.Tasks, connect Connect,
 		report("The backups of the volumes are unknown: " + operations.ErrorText(err))
 	}
 	claims := sortClaims(record, list, readStates(ctx, tasks, connect, list))
+	if err != nil { // they may have backups
+		claims[awaitsRestore], claims[unsaved], claims[vanished] = slices.Concat(claims[awaitsRestore], claims[unsaved], claims[vanished]), nil, nil
+	}
 	groups := onlyClaims(volumeops.Newest(list), func(claim string) bool { return slices.Contains(claims[returns], claim) })
 	var failure error
 	if len(groups) > 0 {

@@ -93,8 +93,9 @@ func (c Ciphers) decrypt(ctx context.Context, key string, stored []byte) ([]byte
 	case len(header) < 4:
 		return nil, errUndecodable
 	case string(header[0]) == "kms":
-		return nil, fmt.Errorf("it is encrypted with the KMS provider %.60q, which only an API server can use; slipway snapshot restore brings back all of etcd", header[2])
+		return nil, fmt.Errorf("it is encrypted with the KMS provider %.60q, which only an API server can use; "+
+			"slipway snapshot restore brings back all of etcd", header[2])
 	}
-	return nil, fmt.Errorf("it is encrypted with the %.20s key %.60q, which is missing or has changed; pass the API server's file of that time with --encryption-config",
-		header[0], header[2])
+	return nil, fmt.Errorf("it is encrypted with the %.20s key %.60q, which is missing or has changed; "+
+		"pass the API server's file of that time with --encryption-config", header[0], header[2])
 }

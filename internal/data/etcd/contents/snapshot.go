@@ -60,7 +60,7 @@ func Open(ctx context.Context, from *store.Store, cluster types.NamespacedName, 
 // Close frees the copy.
 func (s *Snapshot) Close() { _, _ = s.reader.Close(), s.file.Close() }
 
-// Key is what the place of an object in etcd says about it.
+// Key is the place of an object in etcd.
 type Key struct {
 	// Resource is a plural, which has the group only for custom resources and a few others.
 	Resource, Namespace, Name string

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -107,7 +108,10 @@ func missingPairs(cluster string, controlPlane *controlplanev1.KubeadmControlPla
 			return o.Reason == "InvalidCertificate" && o.Awaited.Name == name
 		})
 		hadEntry := purpose == credentials.ServiceAccount && conditions.Find(reported, hardening.SafeDefaultsCondition) != nil
-		if found == nil || refused || len(found.Data[credentials.CertKey]) == 0 || hadEntry && len(found.Data[hardening.Entry]) == 0 {
+		// A user's own CA may lack its private key on purpose.
+		lostKey := found != nil && len(found.Data[credentials.KeyKey]) == 0 && metav1.GetControllerOfNoCopy(found) != nil &&
+			metav1.GetControllerOfNoCopy(found).Kind == controlplanev1.KubeadmControlPlaneKind
+		if found == nil || refused || lostKey || len(found.Data[credentials.CertKey]) == 0 || hadEntry && len(found.Data[hardening.Entry]) == 0 {
 			names = append(names, name)
 		}
 	}

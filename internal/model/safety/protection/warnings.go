@@ -7,13 +7,15 @@ import (
 	"slices"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
 const warningsName = "slipway-losses"
+
+// isKeyInUse is true in CEL, with dependencyVariables, for a key of any Cluster.
+const isKeyInUse = `variables.role == "key" && (variables.user != "" || variables.cluster != "" && variables.cluster == variables.label)`
 
 // warningObjects returns the policies that name a loss, and refuse nothing.
 func warningObjects(controllers []string) []client.Object {
@@ -24,8 +26,7 @@ func warningObjects(controllers []string) []client.Object {
 func dependencyWarnings(controllers []string) []client.Object {
 	var validations []admissionv1.Validation
 	for _, loss := range []struct{ condition, text string }{
-		{`variables.role == "key" && (variables.user != "" || variables.cluster != "" && variables.cluster == variables.label)`,
-			"has a key that a cluster or its backups need; only a copy can bring it back"},
+		{isKeyInUse, "has a key that a cluster or its backups need; only a copy can bring it back"},
 		{`variables.role == "group"`, "takes all its Machines with it, at once"},
 		{`variables.role == "host"`, "runs a node; the deletion cannot be taken back, and ends when that Machine is gone"},
 		{`variables.role == "part"`, "is a part of running machines, which may be lost with it and without a drain"},
@@ -53,16 +54,15 @@ func definitionWarning() []client.Object {
 
 // keyChangeWarning also applies to protected Clusters, because an update is the way to replace a wrong key.
 func keyChangeWarning() []client.Object {
-	match := requestsFor(admissionv1.Update, "", "secrets")
-	match.ObjectSelector = withClusterLabel(metav1.LabelSelectorOpExists)
-	policy := newPolicy(warningsName+"-keys", admissionv1.Ignore, match, []admissionv1.Validation{{
-		Expression: fmt.Sprintf(`oldObject.metadata.name != oldObject.metadata.labels[%q] + string(oldObject.metadata.name).find(%q) || `+
+	policy := newPolicy(warningsName+"-keys", admissionv1.Ignore, requestsFor(admissionv1.Update, "", "secrets"), []admissionv1.Validation{{
+		Expression: `!(` + isKeyInUse + `) && variables.holder == "" || ` +
 			`!has(oldObject.data) || oldObject.data.all(k, has(object.data) && k in object.data && object.data[k] == oldObject.data[k])`,
-			clusterv1.ClusterNameLabel, keySuffix),
-		Message: "slipway: this overwrites a key of a cluster, whose nodes and backups still use the earlier one; only a copy can bring it back",
+		Message: "slipway: this overwrites a key that a cluster or its backups use; only a copy can bring the earlier one back",
 	}})
-	policy.Spec.MatchConditions = []admissionv1.MatchCondition{{Name: "others", Expression: ByOthers}}
-	return warning(policy)
+	policy.Spec.MatchConditions, policy.Spec.Variables = []admissionv1.MatchCondition{{Name: "others", Expression: ByOthers}}, dependencyVariables()
+	binding := bindToIndex(policy.Name, policy)
+	binding.Spec.ValidationActions = []admissionv1.ValidationAction{admissionv1.Warn}
+	return []client.Object{policy, binding}
 }
 
 func warning(policy *admissionv1.ValidatingAdmissionPolicy) []client.Object {

@@ -37,6 +37,9 @@ func (a Advisor) forLostKeys(cause diagnosis.Problem) (steps []Suggestion) {
 	if cause.Outcome.Reason == "InvalidCertificate" || name == "" {
 		overwrite = " --overwrite"
 	}
+	if cause.Outcome.Reason == "InvalidCertificate" && name != "" && name != hardening.SecretName(cluster.Name) {
+		steps = append(steps, advice("if the certificate has expired, put a renewed one into the Secret; the copies below have expired too"))
+	}
 	if name == "" { // only the entry with the key for Secrets is lost
 		name = hardening.SecretName(cluster.Name)
 	}

@@ -102,12 +102,13 @@ func (r *Repair) add(ctx context.Context, purpose credentials.Purpose) error {
 		fault = r.faultOf(present, purpose)
 	}
 	// A CA whose key is kept elsewhere has none on purpose, so only --overwrite looks for it.
-	if present == nil || fault != "" || r.overwrite && len(present.Data[credentials.KeyKey]) == 0 {
+	if needed := present == nil || fault != ""; needed || r.overwrite && len(present.Data[credentials.KeyKey]) == 0 {
 		machine, pair, err := r.fetchPair(ctx, purpose)
-		if err != nil {
+		// Another Secret may be the reason for --overwrite.
+		if err != nil && (needed || metav1.GetControllerOfNoCopy(present) != nil) {
 			return fmt.Errorf("%w; %s", err, lifecycle.FromBackup("Secret", r.cluster.Namespace, name))
 		}
-		if present == nil || fault != "" || pair.HasKey() {
+		if needed || err == nil && pair.HasKey() {
 			change.Machine, change.Secret = machine, withPair(change.Secret, purpose, pair)
 			progress, _ := authorities.ProgressOf(r.cluster) // the remedy for an unreadable record starts the rotation again too
 			r.RestartsRotation = r.RestartsRotation || progress.Step > 0 && !credentials.SuppliedByUser(r.spec.ClusterConfiguration, purpose)

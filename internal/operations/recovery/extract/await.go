@@ -17,11 +17,11 @@ import (
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// health is what the status of an object of any kind says about it.
+// health sums up the status of an object of any kind.
 type health struct {
 	// pods is the number of ready ones, up to the wanted number. A DaemonSet counts one, because the Nodes may have changed.
 	pods int64
-	// ready stands for the condition Ready.
+	// ready is the condition Ready.
 	ready bool
 	// address is that of a load balancer.
 	address string

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -114,8 +115,15 @@ func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 		return false
 	case o.state == missing || state == volumeops.NoVolume || state.IsLost():
 		return true
-	case present == nil || present.Name == c.saved.Name || present.Annotations[volumemodel.SwitchedAnnotation] != "":
-		return false // it has its own data, or a restore has given it that
+	case present == nil || present.Name == c.saved.Name || present.Annotations[volumemodel.RestoredAnnotation] != "":
+		// It has its own data, or a restore has given it that. The task of an interrupted run has left no mark on its claim.
+		isRestored := present != nil && present.Name != c.saved.Name
+		o.ours = o.ours || isRestored && slices.ContainsFunc(p.objects, func(other *object) bool { return other.ours })
+		return false
+	case isRetained(c, facts.volumes[c.saved.Name]):
+		c.shortfall = fmt.Errorf("%s has a new volume, and its data is on the retained volume %s; to return to that, delete the claim and the "+
+			"workloads that use it, and repeat the command", o, c.saved.Name)
+		return false
 	}
 	c.successor = present.Name
 	return true
@@ -190,11 +198,18 @@ func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 			verb = "fill with"
 		}
 		c.action = fmt.Sprintf("%s backup %.8s of %s (%s)", verb, c.backup.ID, c.backup.Time.UTC().Format(time.RFC3339), volumemodel.Size(c.backup.Bytes))
+		if others := slices.DeleteFunc(slices.Clone(c.backup.With), p.selectsClaim); len(others) > 0 {
+			p.notes = append(p.notes, fmt.Sprintf("%s was saved together with %s, which returns too if it has no data", c.name, strings.Join(others, ", ")))
+		}
 		if usual, _ := volumetasks.Default(all, c.name); usual.ID != c.backup.ID {
 			p.notes = append(p.notes, fmt.Sprintf("slipway volume restore would give %s the backup %.8s of %s, which may need another snapshot",
 				c.name, usual.ID, usual.Time.UTC().Format(time.RFC3339)))
 		}
 	}
+}
+
+func (p *Plan) selectsClaim(name string) bool {
+	return slices.ContainsFunc(p.objects, func(o *object) bool { return o.claim != nil && o.claim.name == name })
 }
 
 // choosePlaces returns each volume to its Node if that can take Pods. A restore chooses by the Pods of a claim, which do not exist yet.

@@ -25,10 +25,13 @@ func TestSourceOfData(t *testing.T) {
 	backup := func(volume string, hour int) volumetasks.Backup {
 		return volumetasks.Backup{ID: fmt.Sprint(volume, hour), Claim: "shop/data", Volume: volume, Bytes: 1 << 20, Time: time.Unix(int64(hour)*3600, 0)}
 	}
+	retained := volume("saved", nil)
+	retained.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
 	both := []volumetasks.Backup{backup("new", 3), backup("saved", 2), backup("saved", 1)}
 	for name, c := range map[string]struct {
 		state     volumeops.State
 		present   *corev1.PersistentVolume
+		retained  *corev1.PersistentVolume
 		backups   []volumetasks.Backup
 		overwrite bool
 		want      string
@@ -39,7 +42,13 @@ func TestSourceOfData(t *testing.T) {
 		"an interrupted task":                     {state: volumeops.NoVolume, backups: both, want: "fill with backup saved2"},
 		"its own data is never replaced":          {state: volumeops.HasData, present: volume("saved", nil), backups: both, overwrite: true},
 		"restored data is not replaced again": {
-			state: volumeops.HasData, present: volume("new", map[string]string{volumemodel.SwitchedAnnotation: "a"}), backups: both, overwrite: true,
+			state: volumeops.HasData, present: volume("new", map[string]string{volumemodel.RestoredAnnotation: "a"}), backups: both, overwrite: true,
+		},
+		"created again, and moved": {
+			state: volumeops.HasData, present: volume("new", map[string]string{volumemodel.SwitchedAnnotation: "a"}), backups: both, want: "has a new volume",
+		},
+		"created again beside its retained volume": {
+			state: volumeops.HasData, present: volume("new", nil), retained: retained, backups: both, overwrite: true, want: "on the retained volume saved",
 		},
 		"created again": {state: volumeops.HasData, present: volume("new", nil), backups: both, want: "--overwrite replaces its data"},
 		"created again, with the flag": {
@@ -57,7 +66,7 @@ func TestSourceOfData(t *testing.T) {
 			p := &Plan{Target: targetOf(t, nil)}
 			p.Overwrite = c.overwrite
 			facts := storageFacts{states: map[string]volumeops.State{"shop/data": c.state}, bound: map[string]string{"shop/data": "present"},
-				volumes: map[string]*corev1.PersistentVolume{"present": c.present}}
+				volumes: map[string]*corev1.PersistentVolume{"present": c.present, "saved": c.retained}}
 			if p.needsBackup(o, facts) {
 				p.assignBackups([]*object{o}, c.backups)
 			}

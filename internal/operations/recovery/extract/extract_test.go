@@ -95,6 +95,7 @@ func TestExtracts(t *testing.T) {
 	for name, policy := range map[string]string{"released": "Retain", "static": "Retain", "lost": "Delete"} {
 		from.create(t, "disks", fmt.Sprintf(claimTemplate+boundClaim, name, policy))
 	}
+	must(t, from.Delete(t.Context(), from.get(t, "v1", claimKind, "disks", "static"))) // its finalizer keeps it, as while a Pod runs
 	from.save(t, from.server)
 	source, target := from.source(t), targetOf(t, to)
 
@@ -186,14 +187,14 @@ Left out, because they had finished, and would run again: Pod (1)`
 func testNamespace(t *testing.T, source Source, to server) {
 	to.create(t, "default", `{apiVersion: v1, kind: Service, metadata: {name: other}, spec: {clusterIP: 10.0.0.11, ports: [{port: 80}]}}`)
 	// Kubernetes gives a new namespace its ServiceAccount at once.
-	quick := interceptor.NewClient(to, interceptor.Funcs{Create: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
+	create := func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
 		err := c.Create(ctx, o, options...)
 		if err == nil && o.GetName() == "shop" {
 			err = c.Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "default"}})
 		}
 		return err
-	}})
-	plan := planOf(t, source, targetOf(t, quick), "shop", "customresourcedefinition/databases.example.com")
+	}
+	plan := planOf(t, source, targetOf(t, interceptor.NewClient(to, interceptor.Funcs{Create: create})), "shop", "customresourcedefinition/databases.example.com")
 	if got := printed(plan); got != shopPlan {
 		t.Errorf("the plan is\n%s", got)
 	}
@@ -219,7 +220,8 @@ func expectOperated(t *testing.T, to server, namespace string) {
 	if database == nil || secret == nil || text(secret, "data", "password") != "Z2VuZXJhdGVk" || !metav1.IsControlledBy(secret, database) {
 		t.Fatalf("%s has the database %v and the Secret %v", namespace, database, secret)
 	}
-	for _, o := range []*unstructured.Unstructured{database, secret, to.get(t, "apps/v1", "Deployment", namespace, "web"), to.get(t, "v1", "Namespace", "", namespace)} {
+	web := to.get(t, "apps/v1", "Deployment", namespace, "web")
+	for _, o := range []*unstructured.Unstructured{database, secret, web, to.get(t, "v1", "Namespace", "", namespace)} {
 		if o == nil || len(o.GetManagedFields()) != 1 || o.GetManagedFields()[0].Manager != "helm" {
 			t.Fatalf("%s has the unfinished object %v", namespace, o)
 		}
@@ -318,7 +320,8 @@ func testChoice(t *testing.T, from *saved, to server) {
 		all += fmt.Sprint(o.Object)
 		return nil
 	})
-	const want = "map[apiVersion:v1 data:map[password:bmV3] kind:Secret metadata:map[annotations:map[owner:example.com/v1 Database db] name:db namespace:shop] type:Opaque]"
+	const want = "map[apiVersion:v1 data:map[password:bmV3] kind:Secret " +
+		"metadata:map[annotations:map[owner:example.com/v1 Database db] name:db namespace:shop] type:Opaque]"
 	if err != nil || all != want {
 		t.Errorf("the manifests are %s: %v", all, err)
 	}

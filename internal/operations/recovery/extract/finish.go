@@ -86,7 +86,7 @@ func (r *run) returnFields(ctx context.Context, o *object, live *unstructured.Un
 	if err != nil {
 		return err
 	}
-	if o.claim != nil && o.claim.backup != nil { // its task has taken these from the backup, which may be older
+	if o.claim != nil { // a task takes these from the backup, which may be older
 		manifest := manifestOf(saved)
 		live.SetLabels(union(live.GetLabels(), manifest.GetLabels()))
 		live.SetAnnotations(union(live.GetAnnotations(), manifest.GetAnnotations()))

@@ -41,7 +41,7 @@ type Target struct {
 	Overwrite bool
 }
 
-// Plan is what a restore does with each object.
+// Plan has the action for each object.
 type Plan struct {
 	*Found
 	Target
@@ -181,7 +181,7 @@ func (p *Plan) Notes() (notes []string) {
 	switch changed := p.where(func(o *object) bool { return o.state == differs }); {
 	case len(changed) > 0 && !p.Overwrite:
 		notes = append(notes, "Without --overwrite, the cluster keeps its own version of "+phrase.Plural(len(changed), "object"))
-	case slices.ContainsFunc(changed, func(o *object) bool { return o.stage == data }):
+	case slices.ContainsFunc(changed, func(o *object) bool { return o.Resource == "secrets" || o.Resource == "configmaps" }):
 		notes = append(notes, "Running Pods keep the variables that they have read from a Secret or ConfigMap, until you restart them")
 	case !p.HasWork() && len(p.Shortfalls()) == 0:
 		notes = append(notes, "The cluster has all that this snapshot has. For an earlier state, name an older snapshot with --from")
@@ -189,7 +189,7 @@ func (p *Plan) Notes() (notes []string) {
 	return append(notes, p.notes...)
 }
 
-// Shortfalls names what was asked for, and does not return.
+// Shortfalls names the selected objects and data that do not return.
 func (p *Plan) Shortfalls() (problems []error) {
 	kinds := map[string]bool{}
 	for _, o := range p.objects {

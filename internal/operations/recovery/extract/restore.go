@@ -72,17 +72,20 @@ func (r *run) runStage(ctx context.Context, current stage) error {
 	if len(objects) == 0 {
 		return nil
 	}
-	if current == storage {
-		if err := r.restoreData(ctx); err != nil {
-			return err
-		}
+	phase := "Restoring Secrets and settings"
+	if current > storage {
+		phase = "Restoring the other objects"
 	}
-	r.progress.Phase(map[bool]string{true: "Restoring Secrets and settings", false: "Restoring the other objects"}[current < storage], "")
-	return r.each(ctx, objects, func(ctx context.Context, o *object) error {
+	r.progress.Phase(phase, "")
+	err := r.each(ctx, objects, func(ctx context.Context, o *object) error {
 		err := r.write(ctx, o)
 		o.ours = o.ours || err == nil
 		return err
 	})
+	if err == nil && current == storage { // after the retained claims, which a task would create from their backups
+		err = r.restoreData(ctx)
+	}
+	return err
 }
 
 func (r *run) restoreData(ctx context.Context) error {
@@ -138,7 +141,7 @@ func (r *run) result(format string, values ...any) {
 // write leaves the owners to finish. The garbage collector would delete an object whose owner does not exist yet.
 func (r *run) write(ctx context.Context, o *object) error {
 	if o.claim != nil && o.claim.backup != nil {
-		return nil // its task has created it, with the name of its volume, so that it could get no empty one
+		return nil // its task creates it with the name of its volume, so that it can get no empty one
 	}
 	saved, err := r.Object(ctx, o.Entry)
 	if err != nil {

@@ -27,6 +27,7 @@ const (
 	serviceKind   = "Service"
 	podKind       = "Pod"
 	quotaKind     = "ResourceQuota"
+	policyKind    = "NetworkPolicy.networking.k8s.io"
 	jobKind       = "Job.batch"
 	leaseKind     = "Lease.coordination.k8s.io"
 	crdKind       = "CustomResourceDefinition.apiextensions.k8s.io"
@@ -51,8 +52,9 @@ const (
 	containers stage = iota
 	// accounts precede their tokens, which Kubernetes would delete otherwise.
 	accounts
+	// data includes the NetworkPolicies, without which no Pod may start either.
 	data
-	// settings are the other kinds of Kubernetes that run nothing. They include the NetworkPolicies, which must precede the Pods.
+	// settings are the other kinds of Kubernetes that run nothing.
 	settings
 	storage
 	// customParts are the custom resources that others control. An operator that saw their owner first would create new ones.
@@ -69,7 +71,7 @@ func stageOf(o *unstructured.Unstructured) stage {
 		return containers
 	case kind == accountKind:
 		return accounts
-	case kind == secretKind || kind == configKind || kind == volumeKind:
+	case kind == secretKind || kind == configKind || kind == volumeKind || kind == policyKind:
 		return data
 	case kind == claimKind:
 		return storage
@@ -97,11 +99,13 @@ const (
 func whyLeftOut(o *unstructured.Unstructured) string {
 	kind, controller := kindOf(o), metav1.GetControllerOfNoCopy(o)
 	switch {
-	case o.GetDeletionTimestamp() != nil:
-		return deleted
 	case kind == claimKind && controller != nil && controller.Kind == podKind:
 		return regenerated
-	case kind == claimKind || !contents.IsBuiltIn(o.GroupVersionKind().Group):
+	case kind == claimKind: // also a deleted one, which its Pods keep for as long as they run
+		return ""
+	case o.GetDeletionTimestamp() != nil:
+		return deleted
+	case !contents.IsBuiltIn(o.GroupVersionKind().Group):
 		return ""
 	case kind == leaseKind || isBlankAccount(o) || isWrittenByKubernetes(o), controller != nil && stageOf(o) != data:
 		return regenerated
@@ -233,7 +237,7 @@ func updateOf(live, manifest *unstructured.Unstructured) *unstructured.Unstructu
 	return update
 }
 
-// essence leaves out what the cluster chooses or adds.
+// essence leaves out the fields that the cluster chooses or adds.
 func essence(o *unstructured.Unstructured) map[string]any {
 	manifest := manifestOf(o)
 	manifest.SetFinalizers(nil)
