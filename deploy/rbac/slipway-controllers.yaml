@@ -2266,10 +2266,6 @@ spec:
   - expression: '!request.?options.?fieldManager.orValue("").startsWith("slipway-")'
     name: others
   matchConstraints:
-    objectSelector:
-      matchExpressions:
-      - key: cluster.x-k8s.io/cluster-name
-        operator: Exists
     resourceRules:
     - apiGroups:
       - ""
@@ -2279,19 +2275,62 @@ spec:
       - UPDATE
       resources:
       - secrets
+  paramKind:
+    apiVersion: v1
+    kind: ConfigMap
   validations:
-  - expression: oldObject.metadata.name != oldObject.metadata.labels["cluster.x-k8s.io/cluster-name"]
-      + string(oldObject.metadata.name).find("(-volume-key|-ca|-etcd|-proxy|-sa|-apiserver-etcd-client)$")
-      || !has(oldObject.data) || oldObject.data.all(k, has(object.data) && k in object.data
-      && object.data[k] == oldObject.data[k])
-    message: 'slipway: this overwrites a key of a cluster, whose nodes and backups
-      still use the earlier one; only a copy can bring it back'
+  - expression: '!(variables.role == "key" && (variables.user != "" || variables.cluster
+      != "" && variables.cluster == variables.label)) && variables.holder == "" ||
+      !has(oldObject.data) || oldObject.data.all(k, has(object.data) && k in object.data
+      && object.data[k] == oldObject.data[k])'
+    message: 'slipway: this overwrites a key that a cluster or its backups use; only
+      a copy can bring the earlier one back'
+  variables:
+  - expression: oldObject.metadata.?ownerReferences.orValue([]).filter(o, o.?controller.orValue(false)).map(o,
+      string(o.kind)).join("")
+    name: controller
+  - expression: string(oldObject.metadata.?labels[?"cluster.x-k8s.io/cluster-name"].orValue(""))
+    name: label
+  - expression: string(oldObject.metadata.name).find("(-volume-key|-ca|-etcd|-proxy|-sa|-apiserver-etcd-client)$")
+    name: suffix
+  - expression: 'request.kind.group == "" && request.kind.kind in ["Secret"] ? "key"
+      : request.kind.group == "infrastructure.slipway.dev" && request.kind.kind in
+      ["Host"] && oldObject.spec.?claim.?phase.orValue("") == "Active" ? "host" :
+      request.kind.group == "cluster.x-k8s.io" && request.kind.kind in ["MachineDeployment",
+      "MachineSet", "MachinePool"] ? (oldObject.spec.?replicas.orValue(1) + oldObject.?status.?replicas.orValue(0)
+      > 0 ? "group" : "") : request.kind.group == "cluster.x-k8s.io" && request.kind.kind
+      in ["Machine"] ? "machine" : request.kind.group != "" && variables.controller
+      in ["Machine", "MachinePool"] && !request.kind.kind.endsWith("Remediation")
+      ? "part" : ""'
+    name: role
+  - expression: 'variables.role == "key" && variables.suffix != "" ? string(oldObject.metadata.name).substring(0,
+      size(oldObject.metadata.name) - size(variables.suffix)) : variables.role ==
+      "host" ? string(oldObject.spec.claim.?cluster.orValue("")) : variables.role
+      in ["group", "machine"] ? string(oldObject.spec.clusterName) : variables.role
+      == "part" ? variables.label : ""'
+    name: cluster
+  - expression: '"\n" + string(params.?data[?oldObject.metadata.namespace].orValue(""))'
+    name: index
+  - expression: variables.index.split("\nSecret/" + oldObject.metadata.name + " ",
+      2)
+    name: entry
+  - expression: 'variables.role == "key" && size(variables.entry) == 2 ? variables.entry[1].split("\n",
+      2)[0] : ""'
+    name: user
+  - expression: 'variables.cluster != "" && variables.index.contains("\nCluster/"
+      + variables.cluster + " ") ? variables.cluster : variables.user == "-" ? ""
+      : variables.user'
+    name: holder
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: slipway-losses-keys
 spec:
+  paramRef:
+    name: slipway-controllers-protection
+    namespace: kube-system
+    parameterNotFoundAction: Allow
   policyName: slipway-losses-keys
   validationActions:
   - Warn

@@ -153,7 +153,6 @@ func TestWeakerBackups(t *testing.T) {
 	all["VolumePolicy/v"] = policy("storage", "VolumePolicy", "v", "backups: {schedule: {every: 1d}, retention: {newest: 3, daily: 30}, "+
 		"store: {s3: {endpoint: 'https://s3.example', bucket: old, credentialsSecret: {name: s3}}}, claims: [{match: shop/*, consistency: Freeze}]}")
 	all["Secret/one-volume-key"] = "{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: one-volume-key}, data: {password: YQ==}}"
-	all["Secret/one-proxy"] = "{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: one-proxy}, data: {note: YQ==}}"
 	r := newRepository(t, all)
 	r.addVolume(t, clusterv1.MachineSetNameLabel, false)
 	only := func(part string) string { return `^Cluster default/one: [^\n]*` + part + `[^\n]*$` }
@@ -174,6 +173,8 @@ func TestWeakerBackups(t *testing.T) {
 	for _, secret := range []string{strings.Replace(all["Secret/one-volume-key"], "YQ==", "Yg==", 1), ""} {
 		r.expect(r.plan(all.with("Secret/one-volume-key", secret, secret)).Losses, "loses the key of the backups")
 	}
+	all["Secret/one-proxy"] = "{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: one-proxy}, data: {note: YQ==}}"
+	r = newRepository(t, all)
 	other := strings.Replace(all["Secret/one-proxy"], "YQ==", "Yg==", 1)
 	r.expect(r.plan(all.with("Secret/one-proxy", other, other)).Losses, "Secret one-proxy gets other data")
 }

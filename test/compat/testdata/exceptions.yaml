@@ -141,7 +141,7 @@
 - reason: The warnings know the new annotations, and the checks of a topology also spare a Cluster that waits for a class with min-healthy-seconds.
   refusesNoMore: true
   broken:
-  - "policy ValidatingAdmissionPolicy/slipway-setting-warnings at 4aee2bb1"
+  - "policy ValidatingAdmissionPolicy/slipway-setting-warnings at 76b5824e"
   - "policy ValidatingAdmissionPolicy/slipway-topology at 4ced04ac"
   - "policy ValidatingAdmissionPolicy/slipway-topology-warnings at f581d79b"
 
@@ -166,10 +166,10 @@
   broken:
   - "policy ValidatingAdmissionPolicy/slipway-losses at 990b8a05"
   - "policy ValidatingAdmissionPolicy/slipway-losses-definitions at 799b83f7"
-  - "policy ValidatingAdmissionPolicy/slipway-losses-keys at cd04635d"
+  - "policy ValidatingAdmissionPolicy/slipway-losses-keys at 0532a9b2"
   - "policy ValidatingAdmissionPolicyBinding/slipway-losses at 6321e138"
   - "policy ValidatingAdmissionPolicyBinding/slipway-losses-definitions at a9f84e36"
-  - "policy ValidatingAdmissionPolicyBinding/slipway-losses-keys at cd3f8f22"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-losses-keys at ffdd3628"
   - "policy ValidatingAdmissionPolicyBinding/slipway-losses-unlabeled at 3bd69279"
 
 - reason: A running Cluster keeps its infrastructure and its control plane. A paused Cluster still takes other references.

@@ -63,7 +63,7 @@ func TestSourceOfData(t *testing.T) {
 			if o.Key = (contents.Key{Resource: claims, Namespace: "shop", Name: "data"}); c.state == "" {
 				o.state = missing
 			}
-			p := &Plan{Target: targetOf(t, nil)}
+			p := &Plan{Found: &Found{}, Target: targetOf(t, nil)}
 			p.Overwrite = c.overwrite
 			facts := storageFacts{states: map[string]volumeops.State{"shop/data": c.state}, bound: map[string]string{"shop/data": "present"},
 				volumes: map[string]*corev1.PersistentVolume{"present": c.present, "saved": c.retained}}
