@@ -52,7 +52,8 @@ func TestKeysThatAUserPutsBack(t *testing.T) {
 		for name, c := range map[string]struct {
 			pair             credentials.Pair
 			afterMachine     time.Duration
-			ownFlag          bool
+			ownFlag, hadFlag bool
+			encodedPatch     bool
 			refused, adopted bool
 		}{
 			"right":                 {pair: right, afterMachine: time.Hour, adopted: true},
@@ -60,17 +61,27 @@ func TestKeysThatAUserPutsBack(t *testing.T) {
 			"in a rotation":         {pair: right.WithSuccessor(other), afterMachine: time.Hour, adopted: true},
 			"supplied at the start": {pair: right, afterMachine: -time.Second},
 			"the server has a flag": {pair: other, afterMachine: time.Hour, ownFlag: true, adopted: true},
+			"the flag is leaving":   {pair: other, afterMachine: time.Hour, hadFlag: true, adopted: true},
+			"a patch may have it":   {pair: other, afterMachine: time.Hour, encodedPatch: true, adopted: true},
 		} {
 			controlPlane, cluster, _ := newTestObjects()
 			controlPlane.Status.Initialization.ControlPlaneInitialized = new(true)
 			if c.ownFlag {
 				controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration.APIServer.ExtraArgs = []bootstrapv1.Arg{{Name: flag}}
 			}
+			if c.encodedPatch {
+				controlPlane.Spec.KubeadmConfigSpec.Files = []bootstrapv1.File{{Path: "/patches/kube-apiserver.yaml", Encoding: "base64", Content: "e30="}}
+			}
 			machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(testTime)}}
 			secret := credentials.PairSecret("default", "demo", purpose, c.pair)
 			secret.UID, secret.CreationTimestamp = "uid", metav1.NewTime(testTime.Add(c.afterMachine))
 			reader := publishingReader{fakeReader{Reader: newFakeClient(t, secret)}, publishingServer{cert: right.Cert}}
 			s := Snapshot{Now: testTime, Cluster: cluster, ControlPlane: controlPlane, Machines: []*clusterv1.Machine{machine}}
+			if c.hadFlag {
+				config := &bootstrapv1.KubeadmConfig{}
+				config.Spec.ClusterConfiguration.APIServer.ExtraArgs = []bootstrapv1.Arg{{Name: flag}}
+				s.Objects = map[string]MachineObjects{machine.Name: {Config: config}}
+			}
 			got, _, err := observeCertificate(t.Context(), reader, s, purpose)
 			if err != nil || strings.Contains(got.Problem, "slipway repair keys demo") != c.refused || (got.OrphanedUID != "") != c.adopted {
 				t.Errorf("%s, %s: %+v, %v", purpose, name, got, err)

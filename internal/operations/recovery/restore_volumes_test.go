@@ -83,4 +83,17 @@ func TestClaimThatIsNewerThanTheSnapshotReturns(t *testing.T) {
 	if err != nil || len(lines) != 3 || !slices.Equal(missing, []string{"s/cache"}) {
 		t.Errorf("got %q, %q, %v", lines, missing, err)
 	}
+
+	// A store that cannot be read is no proof of a loss.
+	record.Volumes, lines = nil, nil
+	cluster.Annotations[clusterv1.EtcdRestoreAnnotation] = restore.Encode(record)
+	if err := errors.Join(api.Update(t.Context(), cluster), os.Remove(folder+"/"+store.Marker)); err != nil {
+		t.Fatal(err)
+	}
+	missing, err = RestoreVolumes(t.Context(), volumeops.Tasks{Client: api, Cluster: cluster},
+		func(context.Context) (client.Reader, error) { return api, nil }, func(line string) { lines = append(lines, line) })
+	expectText(t, lines, "are unknown", "Not restored: s/cache")
+	if err != nil || len(lines) != 2 || len(missing) != 1 {
+		t.Errorf("without the store: %q, %q, %v", lines, missing, err)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -210,6 +211,16 @@ func TestRepair(t *testing.T) {
 			s.expectSecret(keys.secret(name))
 		})
 	}
+	t.Run("beside a CA whose key is kept elsewhere", func(t *testing.T) {
+		external := without(ca)
+		external[ca] = credentials.Pair{Cert: keys[ca].Cert}
+		secrets := maps.Clone(external)
+		secrets[sa] = other[sa]
+		s := newSite(t, secrets, external, nil)
+		_, err := s.repair(true)
+		s.must(err)
+		s.expectSecret(keys.secret("demo-sa"))
+	})
 	t.Run("lost entry", func(t *testing.T) {
 		s := newSite(t, keys, keys)
 		secret := s.expectSecret(keys.secret("demo-sa"))
