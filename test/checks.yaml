@@ -107,7 +107,7 @@ shards:
 - name: recovery
   required: true
   prepare: make images from-images && hack/prerequisites s3
-  e2e: [TestExtractNamespace, TestLostQuorum, TestSnapshotRestore, TestEtcdCare]
+  e2e: [TestLostQuorum, TestSnapshotRestore, TestEtcdCare, TestExtractNamespace]
   steps:
   - name: large snapshot
     run: SLIPWAY_TEST_LARGE_SNAPSHOT=1 make test-servers PACKAGES='-run TestEtcdSnapshotMemory ./internal/engine/workload'

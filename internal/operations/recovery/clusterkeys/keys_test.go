@@ -6,6 +6,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -306,4 +308,29 @@ func TestKeysOfABackupFit(t *testing.T) {
 		_, err = comparison.Fit(t.Context(), saved, nil)
 		expectError(t, err, "encrypts Secrets with another key")
 	})
+}
+
+func TestEndpointOfADeletedCluster(t *testing.T) {
+	keys := newKeys(t)
+	for name, c := range map[string]struct {
+		infrastructure, certificate, refusal string
+		asked                                bool
+	}{
+		"another cluster has it":     {"HostCluster", "kubernetes.default.svc", "free that address", true},
+		"a gateway answers":          {"HostCluster", "gateway.example", "", true},
+		"its Docker network is gone": {"DockerCluster", "kubernetes.default.svc", "", false},
+	} {
+		s, asked := newSite(t, nil), false
+		s.cluster.Spec.InfrastructureRef.Kind, s.cluster.Spec.ControlPlaneEndpoint = c.infrastructure, clusterv1.APIEndpoint{Host: "203.0.113.1", Port: 6443}
+		s.Config = func(context.Context, client.ObjectKey, []byte) (*rest.Config, error) {
+			asked = true
+			return nil, &tls.CertificateVerificationError{UnverifiedCertificates: []*x509.Certificate{{DNSNames: []string{c.certificate}}}}
+		}
+		comparison, err := s.Compare(t.Context(), nil, s.cluster, keys.secret)
+		s.must(err)
+		_, err = comparison.Fit(t.Context(), keys.secret("demo-ca"), nil)
+		if expectError(t, err, c.refusal); asked != c.asked {
+			t.Errorf("%s: it has asked the endpoint: %t", name, asked)
+		}
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
@@ -104,15 +106,31 @@ func (c *Comparison) askServer(ctx context.Context) error {
 		return nil
 	}
 	endpoint := fixed.Endpoint(c.cluster)
+	if !c.exists && hasLeftWithItsNetwork(c.cluster.Spec.InfrastructureRef.Kind, endpoint.Host) {
+		return nil
+	}
 	server := credentials.ServerURL(endpoint.Host, endpoint.Port)
 	kubeconfig, err := credentials.NewKubeconfig(c.cluster.Name, server, c.pairs[credentials.ClusterCA], credentials.ECDSAP256, c.Now, rand.Reader)
 	if err == nil {
 		err = c.askWith(ctx, kubeconfig)
 	}
-	if _, foreign := errors.AsType[*tls.CertificateVerificationError](err); foreign {
+	// A gateway or a proxy can answer for an address that nothing has, which says nothing about the keys.
+	failure, unverified := errors.AsType[*tls.CertificateVerificationError](err)
+	if unverified && len(failure.UnverifiedCertificates) > 0 && slices.Contains(failure.UnverifiedCertificates[0].DNSNames, "kubernetes.default.svc") {
 		c.trusted[credentials.ClusterCA] = []credentials.Trust{{By: "the API server at " + server}}
 	}
 	return nil
+}
+
+// hasLeftWithItsNetwork is true for the endpoint of containers whose network this machine lacks. A request would go to a stranger.
+func hasLeftWithItsNetwork(infrastructure, host string) bool {
+	address := net.ParseIP(host)
+	own, err := net.InterfaceAddrs()
+	onContainers := infrastructure == infrav1.DockerClusterKind || infrastructure == infrav1.DevClusterKind
+	return onContainers && address != nil && err == nil && !slices.ContainsFunc(own, func(one net.Addr) bool {
+		network, isNetwork := one.(*net.IPNet)
+		return isNetwork && network.Contains(address)
+	})
 }
 
 func (c *Comparison) askWith(ctx context.Context, kubeconfig []byte) error {
