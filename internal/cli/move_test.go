@@ -125,7 +125,7 @@ func TestMoveRefusals(t *testing.T) {
 		"the key does not match":              {"move", "--to-file", file, "--key", otherKey},
 		"1 of 1 did not move":                 {"move", "--to-file", file, "--key", key},
 		"damaged or incomplete":               {"move", "--from-file", short, "--key", key},
-		"with slipway move --from-file":       {"restore", "--check", file, "--key", key},
+		"with slipway move --from-file":       {"restore", file, "--key", key, "--home", t.TempDir()},
 	} {
 		tool, _, failures := newTool()
 		if code := tool.run(t.Context(), arguments); code != exitFailed || !strings.Contains(failures.String(), want) {
