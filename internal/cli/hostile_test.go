@@ -128,6 +128,8 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 	lines["slipway create cluster"] = append(lines["slipway create cluster"],
 		[]string{"demo", "--provider", hostileText}, []string{"demo", "--provider", "aws", "--flavor", hostileText})
 	lines["slipway maintenance override"] = [][]string{{hostileName, "--for", "1h"}, {hostileName, "--end"}}
+	lines["slipway repair keys"] = [][]string{{hostileName, "--dry-run"}, {hostileText}}
+	lines["slipway snapshot extract"] = [][]string{{hostileText, "--cluster", hostileName}, {"shop", "--cluster", hostileName, "--from", hostileText}}
 	tool, _, _ := newTool()
 	forEachCommand(tool.rootCommand(), func(command *cobra.Command) {
 		path := command.CommandPath()
