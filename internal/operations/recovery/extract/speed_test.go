@@ -26,7 +26,8 @@ import (
 	"github.com/slipway-project/slipway/test/servers"
 )
 
-const management = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {name: demo}, spec: {paused: false}}
+const management = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {name: demo},
+  spec: {controlPlaneRef: {apiGroup: controlplane.example.com, kind: ControlPlane, name: demo}}}
 
 {apiVersion: v1, kind: Secret, metadata: {name: demo-kubeconfig}, stringData: {value: %q}}
 
