@@ -121,8 +121,8 @@ func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 		o.ours = o.ours || isRestored && slices.ContainsFunc(p.objects, func(other *object) bool { return other.ours })
 		return false
 	case isRetained(c, facts.volumes[c.saved.Name]):
-		c.shortfall = fmt.Errorf("%s has a new volume, and its data is on the retained volume %s; to return to that, delete the claim and the "+
-			"workloads that use it, and repeat the command", o, c.saved.Name)
+		c.shortfall = fmt.Errorf("%s has a new volume, and its data is on the retained volume %s; to return to that and lose the writes to the "+
+			"new volume, delete the claim and the workloads that use it, and repeat the command", o, c.saved.Name)
 		return false
 	}
 	c.successor = present.Name

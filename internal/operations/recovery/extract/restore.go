@@ -24,7 +24,7 @@ import (
 
 // Progress gets the events of a restore, from one goroutine at a time.
 type Progress struct {
-	// Phase gets the present phase and what it waits for, also repeatedly.
+	// Phase gets the current phase and the cause of its wait. It can get the same values several times.
 	Phase func(name, detail string)
 	Task  func(storagev1.VolumeTaskStatus)
 	// Result gets a sentence without its period.
