@@ -53,9 +53,7 @@ func (r *restoreTest) testDeletedCluster(t *testing.T) {
 	r.mustSlipway("backup", backup)
 	r.deleteCluster()
 
-	r.mustSlipway("down")
-	r.mustSlipway("restore", backup, "--key", r.keyFile, "--replace")
-	r.mustSlipway("up", "--detach", "--kubernetes-version", version)
+	t.Log(r.mustSlipway("restore", backup, "--key", r.keyFile, "--cluster", "demo", "--yes"))
 	r.mustKubectl("", "delete", "machines", "--wait=false", "-l", clusterv1.ClusterNameLabel+"=demo,!"+clusterv1.MachineControlPlaneLabel)
 	r.mustKubectl("", "patch", "cluster", "demo", "--type=merge", "-p", `{"spec":{"paused":false}}`)
 	t.Log(r.mustSlipway(append(restore, "--wait=0")...))

@@ -248,6 +248,9 @@ func (e *fakeEngine) network(w http.ResponseWriter, request *http.Request, parts
 		}
 		e.decode(request, &asked)
 		made := &fakeNetwork{ID: e.nextID("n"), Name: asked.Name, Labels: asked.Labels, Options: asked.Options, Subnet: "172.18.0.0/16"}
+		if _, number, further := strings.Cut(asked.Name, "-probe-"); further {
+			made.Subnet = "10." + number + ".0.0/16"
+		}
 		if len(asked.IPAM.Config) > 0 {
 			made.Subnet, made.Gateway = asked.IPAM.Config[0].Subnet, asked.IPAM.Config[0].Gateway
 		}

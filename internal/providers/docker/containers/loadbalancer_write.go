@@ -23,6 +23,8 @@ type LoadBalancerSpec struct {
 	// Address is the cluster's endpoint if that is an IP address. The load balancer gets this address if it is on our
 	// network, else a free one.
 	Address netip.Addr
+	// HadAddress means that an earlier load balancer had Address. If the network has been deleted since, it returns in that subnet.
+	HadAddress bool
 	// ReserveOnly leaves the start to a second call. The container holds its address meanwhile.
 	ReserveOnly bool
 }
@@ -118,7 +120,11 @@ func (c *Client) startNewLoadBalancer(ctx context.Context, id string, spec LoadB
 func (c *Client) createLoadBalancerContainer(ctx context.Context, spec LoadBalancerSpec) (id string, err error) {
 	c.createMu.Lock()
 	defer c.createMu.Unlock()
-	ownNetwork, err := c.ensureNetwork(ctx)
+	var former netip.Addr
+	if spec.HadAddress {
+		former = spec.Address
+	}
+	ownNetwork, err := c.ensureNetwork(ctx, former)
 	if err != nil {
 		return "", err
 	}

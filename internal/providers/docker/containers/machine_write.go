@@ -132,7 +132,7 @@ func (c *Client) checkNameTaken(found Machine, spec MachineSpec, object string) 
 func (c *Client) createMachineContainer(ctx context.Context, spec MachineSpec, image Image) (id string, err error) {
 	c.createMu.Lock()
 	defer c.createMu.Unlock()
-	ownNetwork, err := c.ensureNetwork(ctx)
+	ownNetwork, err := c.ensureNetwork(ctx, netip.Addr{})
 	if err != nil {
 		return "", err
 	}

@@ -50,21 +50,21 @@ func (c *Client) Network(ctx context.Context) (Network, error) {
 // ensureNetwork returns the network and creates it if needed. Nodes and load balancers need fixed addresses: a
 // control plane does not survive a change of its address after a host reboot. The engine supports fixed addresses
 // only on networks with an explicit subnet. The caller holds c.createMu until a container uses the network, because
-// an unused network may be deleted.
+// an unused network may be deleted. A new network contains the address around, if that is not zero and its subnet is free.
 //
 // It returns *NameTakenError, *NetworkIsolationError or *SubnetError.
-func (c *Client) ensureNetwork(ctx context.Context) (Network, error) {
+func (c *Client) ensureNetwork(ctx context.Context, around netip.Addr) (Network, error) {
 	if c.parent != nil {
 		if err := c.recordUse(ctx); err != nil {
 			return Network{}, err
 		}
 		defer c.node.checkLater()
-		return c.findOrCreateNetwork(ctx)
+		return c.findOrCreateNetwork(ctx, around)
 	}
 	if err := c.claimSharedRecord(ctx); err != nil {
 		return Network{}, err
 	}
-	found, err := c.findOrCreateNetwork(ctx)
+	found, err := c.findOrCreateNetwork(ctx, around)
 	if err != nil {
 		return found, err
 	}
@@ -78,7 +78,7 @@ func (c *Client) ensureNetwork(ctx context.Context) (Network, error) {
 	return found, c.saveRecord(found)
 }
 
-func (c *Client) findOrCreateNetwork(ctx context.Context) (Network, error) {
+func (c *Client) findOrCreateNetwork(ctx context.Context, around netip.Addr) (Network, error) {
 	found, err := c.Network(ctx)
 	if err != nil {
 		return found, err
@@ -102,7 +102,7 @@ func (c *Client) findOrCreateNetwork(ctx context.Context) (Network, error) {
 			return found, fmt.Errorf("replace network %s: %w", found.Name, err)
 		}
 	}
-	return c.createNetwork(ctx)
+	return c.createNetwork(ctx, around)
 }
 
 const mtuOption = "com.docker.network.driver.mtu"
@@ -127,7 +127,7 @@ func (c *Client) refuseUnfitEngine(ctx context.Context) error {
 }
 
 // createNetwork creates the network in its recorded subnet if that is free, else in another one.
-func (c *Client) createNetwork(ctx context.Context) (Network, error) {
+func (c *Client) createNetwork(ctx context.Context, around netip.Addr) (Network, error) {
 	name := c.NetworkName()
 	if err := c.refuseUnfitEngine(ctx); err != nil {
 		return Network{}, err
@@ -143,7 +143,7 @@ func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 		var err error
 		subnet := c.record.Subnet
 		if attempt > 0 || !subnet.Addr().Is4() {
-			subnet, err = c.findFreeSubnet(ctx)
+			subnet, err = c.findFreeSubnet(ctx, around)
 		}
 		if err == nil {
 			_, err = c.api.NetworkCreate(ctx, name, c.networkOptions(subnet, standard.Network.Options[mtuOption]))
@@ -209,56 +209,6 @@ func (c *Client) networkOptions(subnet netip.Prefix, mtu string) client.NetworkC
 		Driver: "bridge", IPAM: &network.IPAM{Driver: "default", Config: []network.IPAMConfig{ipam}}, Options: options,
 		Labels: map[string]string{LabelManagementCluster: c.managementID, LabelIsolated: strconv.FormatBool(c.isolated)},
 	}
-}
-
-// findFreeSubnet creates and deletes a network to learn a free subnet: only the engine knows its address pools and
-// its host's routes.
-func (c *Client) findFreeSubnet(ctx context.Context) (netip.Prefix, error) {
-	name := c.probeNetworkName()
-	if err := c.removeProbeNetworks(ctx); err != nil {
-		return netip.Prefix{}, err
-	}
-	created, err := c.api.NetworkCreate(ctx, name, client.NetworkCreateOptions{
-		Driver: "bridge", Labels: map[string]string{LabelManagementCluster: c.managementID, labelProbe: "true"},
-	})
-	if err != nil {
-		if foreign.SubnetUnavailable(err) {
-			return netip.Prefix{}, &SubnetError{Network: c.NetworkName(), Cause: err}
-		}
-		return netip.Prefix{}, fmt.Errorf("create network %s: %w", name, withHint(err))
-	}
-	inspected, err := c.api.NetworkInspect(ctx, created.ID, client.NetworkInspectOptions{})
-	if removal := c.removeNetwork(ctx, created.ID); err == nil && removal != nil {
-		err = removal
-	}
-	if err != nil {
-		return netip.Prefix{}, fmt.Errorf("find a free subnet: %w", err)
-	}
-	for _, config := range inspected.Network.IPAM.Config {
-		if config.Subnet.Addr().Is4() {
-			return config.Subnet, nil
-		}
-	}
-	return netip.Prefix{}, &SubnetError{Network: c.NetworkName(), Cause: errors.New("it offers no IPv4 subnet")}
-}
-
-func (c *Client) probeNetworkName() string { return c.NetworkName() + "-probe" }
-
-// removeProbeNetworks deletes networks of findFreeSubnet that were left by a crash.
-func (c *Client) removeProbeNetworks(ctx context.Context) error {
-	left, err := c.listNetworks(ctx, c.probeNetworkName())
-	if err != nil {
-		return fmt.Errorf("read network %s: %w", c.probeNetworkName(), err)
-	}
-	for _, probe := range left {
-		if probe.Labels[labelProbe] != "true" || probe.Labels[LabelManagementCluster] != c.managementID {
-			continue
-		}
-		if err := c.removeNetwork(ctx, probe.ID); err != nil {
-			return fmt.Errorf("remove network %s: %w", c.probeNetworkName(), err)
-		}
-	}
-	return nil
 }
 
 // DeleteNetwork deletes the network unless containers of this management cluster exist, running or not. It always

@@ -4,6 +4,7 @@ package containers
 
 import (
 	"errors"
+	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,7 +16,7 @@ import (
 func ensureNetwork(t *testing.T, c *Client) (Network, error) {
 	c.createMu.Lock()
 	defer c.createMu.Unlock()
-	return c.ensureNetwork(t.Context())
+	return c.ensureNetwork(t.Context(), netip.Addr{})
 }
 
 func mustEnsureNetwork(t *testing.T, c *Client) {
@@ -174,6 +175,33 @@ func TestNetworkReturnsInItsSubnet(t *testing.T) {
 		}
 		if got, err := ensureNetwork(t, engine.client(options)); err != nil || got.Subnet.String() != want {
 			t.Errorf("got %s, %v; want %s", got.Subnet, err, want)
+		}
+	}
+}
+
+// The record went with the last cluster, which then returns from a backup.
+func TestNetworkReturnsAroundAnEndpoint(t *testing.T) {
+	for _, c := range []struct {
+		endpoint string
+		had      bool
+		pools    int
+		want     string
+	}{
+		{"10.3.9.9", true, 9, "10.3.0.0/16"},
+		{"10.3.9.9", false, 9, "172.18.0.0/16"}, // the user routes it to the load balancer
+		{"10.3.9.9", true, 2, "172.18.0.0/16"},
+		{"192.0.2.1", true, 2 * maxProbes, "172.18.0.0/16"},
+	} {
+		engine := newFakeEngine(t)
+		engine.fail = func(call string) (int, string) {
+			if strings.HasSuffix(call, "/networks/create") && len(engine.networks) == c.pools {
+				return 400, "all predefined address pools have been fully subnetted"
+			}
+			return 0, ""
+		}
+		got := mustCreateLoadBalancer(t, engine.client(Options{}), LoadBalancerSpec{Address: netip.MustParseAddr(c.endpoint), HadAddress: c.had})
+		if got.Subnet.String() != c.want || got.Subnet.Contains(netip.MustParseAddr(c.endpoint)) != (got.Address.String() == c.endpoint) || len(engine.networks) != 1 {
+			t.Errorf("%+v: it is at %s in %s, with %d networks", c, got.Address, got.Subnet, len(engine.networks))
 		}
 	}
 }

@@ -43,7 +43,7 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 		// CreateLoadBalancer reports the owner of a name that is taken.
 		return changeLoadBalancer(operations.CreateLoadBalancer{ManagementID: s.id, Ref: s.target, Backends: backends, Spec: containers.LoadBalancerSpec{
 			Cluster: s.clusterKey, OwnerUID: string(lifecycle.FirstUID(s.DockerCluster)), Image: loadBalancerImage(s.DockerCluster),
-			Config: config, Address: desiredAddress(s), ReserveOnly: endpointFirst && !s.balancer.Exists,
+			Config: config, Address: desiredAddress(s), HadAddress: isEndpointManaged(s), ReserveOnly: endpointFirst && !s.balancer.Exists,
 		}}), false
 	case s.balancer.ConfigDigest != containers.ConfigDigest(config):
 		update := operations.UpdateLoadBalancer{ManagementID: s.id, Ref: s.target, Cluster: s.clusterKey, Config: config, Backends: backends}
