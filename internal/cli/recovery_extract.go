@@ -204,13 +204,13 @@ func (t *tool) restoreExtract(ctx context.Context, flags snapshotExtractFlags, f
 	for _, note := range plan.Notes() {
 		fmt.Fprintln(t.out, terminal.EscapeLine(note)+".")
 	}
-	if err != nil || flags.dryRun || !plan.HasWork() {
+	if err != nil || flags.dryRun || !plan.HasWork() && len(plan.Shortfalls()) > 0 {
 		return errors.Join(append(plan.Shortfalls(), err)...)
 	}
 	for _, shortfall := range plan.Shortfalls() {
 		t.warnf("%s", shortfall)
 	}
-	if err := t.confirmUnless(ctx, flags.yes, plan.Question()); err != nil {
+	if err := t.confirmUnless(ctx, flags.yes || !plan.HasWork(), plan.Question()); err != nil {
 		return err
 	}
 	var results []string

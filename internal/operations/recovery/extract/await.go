@@ -64,8 +64,8 @@ func (h health) lack(live *unstructured.Unstructured) string {
 	return ""
 }
 
-func (r *run) await(ctx context.Context, written []*object, limit time.Duration) error {
-	pending := slices.DeleteFunc(slices.Clone(written), func(o *object) bool { return o.health == health{} })
+func (r *run) await(ctx context.Context, objects []*object, limit time.Duration) error {
+	pending := slices.DeleteFunc(objects, func(o *object) bool { return o.health == health{} })
 	if len(pending) == 0 {
 		return nil
 	}

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/data/etcd/contents"
 )
 
@@ -78,6 +79,15 @@ const boundClaim = `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {nam
   spec: {accessModes: [ReadWriteOnce], volumeName: %[1]s, resources: {requests: {storage: 1Gi}}}}
 
 `
+
+func TestNoPlanDuringARestoreOrAMove(t *testing.T) {
+	for annotation, want := range map[string]string{"slipway.dev/etcd-restore": "a restore of Cluster demo", clusterv1.MoveAnnotation: "a move of Cluster demo"} {
+		target := targetOf(t, nil)
+		target.Tasks.Cluster.Annotations, target.Tasks.Cluster.Spec.Paused = map[string]string{annotation: `{"step": "Fencing"}`}, new(true)
+		_, err := NewPlan(t.Context(), &Found{}, target)
+		expectParts(t, err, want)
+	}
+}
 
 // killPoints is more than the writes that bring operated back.
 const killPoints = 10
@@ -208,9 +218,11 @@ func testNamespace(t *testing.T, source Source, to server) {
 	if node := text(to.get(t, "v1", "Pod", "shop", "bare"), "spec", "nodeName"); node != "" {
 		t.Errorf("the Pod is tied to Node %s", node)
 	}
-	if again := planOf(t, source, targetOf(t, to), "namespace/shop"); again.HasWork() || strings.Contains(printed(again), "differs") {
-		t.Errorf("a repetition has the plan\n%s", printed(again))
+	again := planOf(t, source, targetOf(t, to), "namespace/shop")
+	if results, err = restore(t.Context(), again, time.Millisecond); again.HasWork() || strings.Contains(printed(again), "differs") || results != "" {
+		t.Errorf("a repetition has the plan\n%s\nand the results %s", printed(again), results)
 	}
+	expectParts(t, err, "shop/deployment/web has 0 of 1 ready Pod")
 }
 
 // expectOperated also proves that Helm can change its fields without a conflict.

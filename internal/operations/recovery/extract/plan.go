@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/model/safety/precedence"
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -53,6 +54,10 @@ type Plan struct {
 
 // NewPlan reads the cluster, and changes nothing.
 func NewPlan(ctx context.Context, found *Found, target Target) (*Plan, error) {
+	// A restore of etcd would undo the writes, and a move holds the tasks for the volumes.
+	if answer, cause := precedence.Running(target.Tasks.Cluster).Decide(precedence.VolumeTask); answer >= precedence.Waits {
+		return nil, fmt.Errorf("%s of Cluster %s is in progress; repeat the command when that has ended. Nothing was changed", cause, target.Tasks.Cluster.Name)
+	}
 	p := &Plan{Found: found, Target: target}
 	// Kinds and namespaces that do not exist need no request for each of their objects.
 	absent, defined := map[string]bool{}, map[string]bool{}

@@ -59,10 +59,11 @@ func (p *Plan) Restore(ctx context.Context, wait time.Duration, progress Progres
 	if failure := errors.Join(append(failures, r.finish(ctx))...); failure != nil {
 		return errors.Join(append(problems, failure, again)...)
 	}
-	written := p.where(func(o *object) bool { return o.ours })
-	progress.Result(fmt.Sprintf("Restored %s from snapshot %s", phrase.Plural(len(written), "object"), p.Name))
-	if wait > 0 {
-		problems = append(problems, r.await(ctx, written, wait))
+	if written := p.where(func(o *object) bool { return o.ours }); len(written) > 0 {
+		progress.Result(fmt.Sprintf("Restored %s from snapshot %s", phrase.Plural(len(written), "object"), p.Name))
+	}
+	if wait > 0 { // an earlier run may have written the same objects, and given up its wait
+		problems = append(problems, r.await(ctx, p.where(func(o *object) bool { return o.ours || o.state == same }), wait))
 	}
 	return errors.Join(problems...)
 }
