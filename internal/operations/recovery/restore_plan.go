@@ -59,7 +59,9 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	if p.successors, err = inventory.ForecastSuccessors(ctx, c, cluster, p.named(p.Lost, p.Workers)); err != nil && !apierrors.IsForbidden(err) {
 		return p, err
 	}
-	answers := meta.IsStatusConditionTrue(cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition)
+	// The condition may be from a backup, or within its grace period.
+	allLost := len(p.Lost) > 0 && len(p.Survivors) == 0
+	answers := meta.IsStatusConditionTrue(cluster.Status.Conditions, clusterv1.RemoteConnectionProbeCondition) && !allLost
 	if answers && p.Snapshot != nil && !restore.InProgress(cluster) {
 		save := shell.Command("slipway snapshot create %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))
 		p.Notes = append(p.Notes, "The cluster's API still answers, and a restore cannot be undone. To save the present state first, run: "+save)

@@ -86,6 +86,9 @@ func TestPlanOffersASnapshotWhileTheAPIAnswers(t *testing.T) {
 		if offers := strings.Contains(text, "first, run: slipway snapshot create prod"); err != nil || offers != (status == metav1.ConditionTrue) {
 			t.Errorf("the connection is %s: got %s, %v", status, text, err)
 		}
+		if p, err = NewPlan(t.Context(), store, cluster, restore.Proposal{Snapshot: p.Snapshot, Lost: []string{"a"}}); err != nil || len(p.Notes) > 0 {
+			t.Errorf("without a machine, the notes are %v, %v", p.Notes, err)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/credentials/authorities"
+	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -147,6 +148,8 @@ func (r *Restoration) obstacle(o *object, why demand) string {
 	switch {
 	case is(o, volumetasks.TaskKind) || g.hasAncestor(o, func(owner *object) bool { return is(owner, volumetasks.TaskKind) }):
 		return "a task would run again; request a new one if you need it"
+	case is(o, secretKind) && text(o.Object, "type") == restore.KeySecretType:
+		return "it has the key for one restore of etcd, and the next one passes its own"
 	case g.hasAncestor(o, func(owner *object) bool { return owner.GetDeletionTimestamp() != nil }), o.GetDeletionTimestamp() != nil:
 		return "it was being deleted at the time of the backup"
 	case is(o, hostKind) && slices.ContainsFunc(r.m.target.hosts, sameHost):
