@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
@@ -101,8 +102,27 @@ func testVersion(t *testing.T, version string, afterRestore func(*management, []
 			m.continues(recorded, copied)
 			m.hasOnlyShippedPolicies()
 			afterRestore(m, recorded)
+			m.restoresParts()
 		})
 	}
+}
+
+// restoresParts takes a key and then a whole cluster from the recorded backup.
+func (m *management) restoresParts() {
+	m.Helper()
+	restore := []string{"restore", backupInside, "--key", keyInside, "-n", team, "--yes"}
+	key := &corev1.Secret{}
+	m.must(m.client.Get(m.Context(), client.ObjectKey{Namespace: team, Name: kept + "-ca"}, key))
+	saved := key.DeepCopy()
+	m.remove(key)
+	m.slipway(append(restore, "--object", "secret/"+key.Name)...)
+	if m.must(m.client.Get(m.Context(), client.ObjectKeyFromObject(key), key)); !reflect.DeepEqual(key.Data, saved.Data) {
+		m.Errorf("Secret %s has returned with other data", key.Name)
+	}
+	m.remove(m.get("Cluster", team, kept))
+	m.slipway(append(restore, "--cluster", kept)...)
+	m.slipway("rollout", "resume", "cluster/"+kept, "-n", team)
+	m.awaitCluster(team, kept, keptTotal)
 }
 
 // continues compares the management cluster with the record.

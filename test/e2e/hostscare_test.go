@@ -116,7 +116,7 @@ func (c hostCluster) expectCordons(t *testing.T, want ...*testhosts.Host) {
 
 func (c hostCluster) maintain(t *testing.T, host *testhosts.Host, work func()) {
 	name := c.object(host).Name
-	c.mustSlipway("host", "maintain", name, "--timeout=4m")
+	expectParts(t, c.slipway("host", "maintain", name, "--timeout=4m").String(), "exit code 0", "Draining Machine "+c.machineOn(host).Name)
 	c.expectCordons(t, host)
 	work()
 	c.mustSlipway("host", "maintain", name, "--done", "--timeout=4m")
@@ -144,7 +144,7 @@ func (c hostCluster) testReboots(t *testing.T) {
 		powerOn, err := all[0].StayOff(t.Context())
 		c.must(err)
 		got := c.slipway("rollout", "reboot", "demo", "--patch-command", "echo once >>/root/patched", "--boot-timeout=20s", "--wait=4m")
-		if got.exitCode == 0 || !containsAll(got.stderr, []string{"Host " + c.object(all[0]).Name + " has not re", "--retry"}) {
+		if got.exitCode == 0 || !containsAll(got.stderr, []string{"drain, patch, hand over, reboot", "Host " + c.object(all[0]).Name + " has not re", "--retry"}) {
 			t.Fatalf("want a stop at %s, got %s", all[0].Name, got)
 		}
 		c.must(powerOn())

@@ -124,7 +124,7 @@ func TestProvider(t *testing.T) {
 	})
 	m.step("removal", func(t *testing.T) {
 		m.expectRefusal(m.slipway("provider", "remove", "rack"), "manages RackCluster default/first", "--force")
-		m.mustSlipway("provider", "remove", "rack", "--force")
+		expectParts(t, m.slipway("provider", "remove", "rack", "--force").String(), "exit code 0", "default/first", "cannot change or be deleted")
 		m.mustKubectl(rackCluster("third"), "apply", "-f", "-")
 		m.expectOutput("why cluster/third", "provider infrastructure-rack was removed")
 		if got := m.kubectl("", "get", "deployments,secrets,services,clusterroles,validatingwebhookconfigurations,providers", "-A", "-l", "cluster.x-k8s.io/provider=infrastructure-rack"); got.exitCode != 0 || got.stdout != "" {

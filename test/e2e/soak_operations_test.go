@@ -33,7 +33,20 @@ var soakOperations = []soakStep{
 	{name: "volume-drill", since: 61, do: undisturbed(typed("slipway volume drill")), harmless: true},
 	{name: "settings-pruned", since: 121, do: undisturbed(typed(pruneAndRevert)), harmless: true},
 	{name: "extract", since: 241, do: undisturbed((*soak).extractObjects), harmless: true},
+	{name: "keys", since: 301, do: undisturbed(typed(loseKeys)), harmless: true},
 }
+
+// loseKeys takes one key back from a backup, and one from the machines.
+const loseKeys = `set -e
+rm -f last.age; slipway backup last.age
+keys() { kubectl get secret prod-ca prod-sa -o 'jsonpath={.items[*].data}'; }
+before=$(keys)
+kubectl annotate secret prod-ca prod-sa slipway.dev/deletion-protection=false
+kubectl delete secret prod-ca
+slipway restore last.age --key slipway.key --object secret/prod-ca --yes
+kubectl delete secret prod-sa
+slipway repair keys prod
+[ "$(keys)" = "$before" ]`
 
 // pruneAndRevert deletes all settings and brings them back in time, and then prunes an exception, whose values a protected cluster would keep.
 const pruneAndRevert = `set -e

@@ -72,6 +72,9 @@ func TestRelease(t *testing.T) {
 	if b.ok(release(true, "quarantined", "orphan", "free", "foreign")); fmt.Sprint(cleaned) != "[foreign orphan quarantined]" {
 		t.Errorf("cleaned: %s", cleaned)
 	}
+	if !strings.Contains(fmt.Sprint(b.reports), "Cleaning Host orphan. That removes its former node with its data") {
+		t.Errorf("the reports do not name the loss: %q", b.reports)
+	}
 }
 
 func TestWritesEndWhenTheSpecChanges(t *testing.T) {
