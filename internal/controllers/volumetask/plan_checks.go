@@ -173,6 +173,9 @@ func (s *state) prepare() *plan.Decision {
 	}
 	// The Pods of a restore may fit only with the claims that the job has yet to name.
 	targets, refusal := s.targets()
+	if node := s.openingNode(); refusal != "" && node != "" {
+		return s.wait("waiting until Kubernetes opens Node %s, which has just become ready", node)
+	}
 	if refusal != "" && (!s.isRestore() || s.Job.From.ID != "") {
 		return s.block("%s", refusal)
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -88,6 +89,25 @@ func (s *state) targets() (names []string, refusal string) {
 		return nil, "Machine " + reasons[0]
 	}
 	return nil, fmt.Sprintf("no Machine can take the volume (%s); add one with slipway scale", cmp.Or(plan.JoinFirst(reasons, 4, "; "), "there is no other"))
+}
+
+// taintDelay limits the wait for the node controller, which removes its taints some seconds after a Node has become ready.
+const taintDelay = time.Minute
+
+// openingNode returns the Node of a candidate that is in this gap; empty if there is none.
+func (s *state) openingNode() string {
+	for _, machine := range s.candidates() {
+		node := cmp.Or(named(s.live.Nodes, machine.Status.NodeRef.Name), &corev1.Node{})
+		isFresh := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue && s.Now.Sub(c.LastTransitionTime.Time).Abs() < taintDelay
+		})
+		if isFresh && slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
+			return slices.Contains([]string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable, clusterv1.NodeUninitializedTaint.Key}, taint.Key)
+		}) {
+			return node.Name
+		}
+	}
+	return ""
 }
 
 // unfit continues a sentence about a Machine; empty if it fits. It leaves out constraints of spread, and the affinities of other Pods.

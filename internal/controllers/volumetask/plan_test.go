@@ -71,6 +71,8 @@ func TestChecks(t *testing.T) {
 	const pod, allowed = "containers: [{}]", "disruptionsAllowed: 1, expectedPods: 2, currentHealthy: 2"
 	const absent = "absent: [{kind: Secret, name: login}]\n    residents:"
 	const term = "{requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}}]}"
+	const notReady = "{zone: b}}, spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoSchedule}]}"
+	readySince := func(at string) string { return `[{type: Ready, status: "True", lastTransitionTime: "` + at + `"}], allocatable` }
 	for _, test := range [][]string{
 		{"Acting checking the size"},
 		{"Acting checking the size", pod, "affinity: {podAffinity: " + term + "}"},
@@ -79,6 +81,8 @@ func TestChecks(t *testing.T) {
 		{"b has too little cpu for Pod db-0", pod, "containers: [{resources: {requests: {cpu: 1001m}}}]"},
 		{"b has no free port 80", pod, "containers: [{ports: [{hostPort: 80}]}]"},
 		{"b has the taint gpu", "{zone: b}}", "{zone: b}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}"},
+		{"Waiting waiting until Kubernetes opens Node b", "{zone: b}}", notReady, "[*ready], allocatable", readySince("2026-12-31T23:59:55Z")},
+		{"Blocked no Machine can take the volume (b has the taint", "{zone: b}}", notReady, "[*ready], allocatable", readySince("2026-12-31T23:58:00Z")},
 		{"b is cordoned", "{zone: b}}", "{zone: b}}, spec: {unschedulable: true}"},
 		{`no Machine or Node "c"`, "Move", "Move, toMachine: c"},
 		{"Waiting waiting until PodDisruptionBudget db", allowed, "expectedPods: 2, currentHealthy: 1", "Move", "Move, allowOutage: true"},
