@@ -162,7 +162,7 @@ func (t *tool) taskCommand(command *cobra.Command, spec *storagev1.VolumeTaskSpe
 	}
 	var accept bool
 	if spec.Action == storagev1.Backup {
-		command.Flags().BoolVar(&accept, volumetasks.AcceptFlag, false, "the claim's new volume is intended, so restores take this backup from now on")
+		command.Flags().BoolVar(&accept, volumetasks.AcceptFlag, false, "the claim's new or emptied volume is intended, so restores take this backup from now on")
 	}
 	return t.claimCommand(command, func(ctx context.Context, tasks volumeops.Tasks, claim string) error {
 		spec.Claim = claim

@@ -70,6 +70,7 @@ func TestVolumeRestores(t *testing.T) {
 	})
 	m.stage("namespace", l.testNamespace)
 	m.stage("early start", l.testEarlyStart)
+	m.stage("emptied", l.testEmptied)
 	m.step("folders", l.testFolders)
 	m.stage("one claim", l.testOneClaim)
 	m.mustSlipway("delete", "cluster", "demo", "--wait=5m")
@@ -126,11 +127,25 @@ func (l journal) testEarlyStart(t *testing.T) {
 	l.mustKubectl(t, "", "delete", "namespace", "shop", "--timeout=3m")
 	m.mustSlipway("apply", "-f", l.proxy, "--yes")
 	l.write(t, "empty")
+	l.followRemedy(t, "has a new volume")
+}
+
+// testEmptied takes the remedy after the application has written again.
+func (l journal) testEmptied(t *testing.T) {
+	l.volume(t, "backup", "shop/data")
+	l.in(t, "rm /data/rows")
+	expectParts(t, l.volume(t, "backup", "shop/data"), "provisional")
+	l.write(t, "empty")
+	l.followRemedy(t, "shop/data was emptied")
+}
+
+func (l journal) followRemedy(t *testing.T, finding string) {
+	m := l.management
 	var remedy string
-	eventually(t, reportTimeout, "why names the new volumes", func() string {
+	eventually(t, reportTimeout, "why names the volume", func() string {
 		got := m.slipway("why", "cluster/demo")
 		remedy = regexp.MustCompile(`volume restore shop/\w+ .*--together`).FindString(got.stdout)
-		if remedy == "" || !strings.Contains(got.stdout, "--accept-new-volume") {
+		if remedy == "" || !containsAll(strings.Join(strings.Fields(got.stdout), " "), []string{finding, "--accept-new-volume"}) {
 			return got.String()
 		}
 		return ""
@@ -140,7 +155,7 @@ func (l journal) testEarlyStart(t *testing.T) {
 	logf(t, "%s", m.mustSlipway(strings.Fields(remedy)...))
 	l.expect(t, "saved saved")
 	eventually(t, reportTimeout, "the finding ends", func() string {
-		if got := m.slipway("why", "cluster/demo"); strings.Contains(got.stdout, "new volume") {
+		if got := m.slipway("why", "cluster/demo"); strings.Contains(got.stdout, "--accept-new-volume") {
 			return got.String()
 		}
 		return ""

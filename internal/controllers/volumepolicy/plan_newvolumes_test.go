@@ -89,3 +89,30 @@ func TestNewVolumeCanBeIntended(t *testing.T) {
 	s.Policy.Backups.Claims = []storagev1.ClaimRule{{Match: "shop/*", Skip: true}}
 	s.expect(t, finding, false)
 }
+
+func TestEmptiedVolumeIsAFindingUntilADecision(t *testing.T) {
+	const emptied = "NewVolume The claim shop/0 was emptied, and lacks the data of its backup 5e0c7a31"
+	for _, decision := range []string{"accept", "restore"} {
+		s := newShop()
+		s.Policy.Backups = &storagev1.Backups{Schedule: storagev1.Schedule{Every: "9999d"}}
+		s.setVolume(volumes.Volume{Name: "pvc-0", Restored: true, Switched: start.Add(-time.Hour)})
+		s.compare("")
+		s.expect(t, emptied, false)
+		s.add(storagev1.Backup, volumetasks.Record{Step: volumetasks.Succeeded, Saved: start}, "")
+		s.end(func(r *volumetasks.Record) { r.Volumes[0].Emptied = volumes.Earlier{Backup: "5e0c7a31", Emptied: true} })
+		s.expect(t, emptied, true)
+		s.Tasks, s.Now = nil, start.Add(time.Minute)
+		s.expect(t, emptied, true)
+		if decision == "restore" {
+			s.add(storagev1.Restore, volumetasks.Record{Step: volumetasks.Starting, Switched: true}, "")
+			s.end(func(*volumetasks.Record) {})
+			s.setVolume(volumes.Volume{Name: "pvc-0", Restored: true, Switched: s.Now})
+			s.expect(t, emptied, true) // it can still be reverted
+		} else {
+			s.add(storagev1.Backup, volumetasks.Record{Step: volumetasks.Cleaning, Saved: s.Now}, "")
+		}
+		s.end(func(r *volumetasks.Record) { r.Step = volumetasks.Succeeded })
+		s.expect(t, "NewVolume", false)
+		s.expect(t, "create VolumeTask team/demo-backup", decision == "restore")
+	}
+}

@@ -130,6 +130,9 @@ func (s *state) updateNote(c *claim) {
 			overwritten := c.restored && t.Saved.Before(c.switched)
 			if savedVolume && noteIsOutdated && !overwritten {
 				c.note.Backup, c.note.Saved = fmt.Sprintf("%.8s", v.Backup), t.Saved
+				if v.Emptied.Emptied || c.note.Earlier.Emptied {
+					c.note.Earlier, c.note.Settled = v.Emptied, true
+				}
 			}
 		}
 	}
@@ -151,18 +154,23 @@ func (s *state) settle(c *claim, searched bool) {
 	restores := func(t task) bool {
 		return t.Spec.Action == storagev1.Restore && t.covers(c.name) && t.Switched && !t.Step.Ended()
 	}
+	startOver := func() { // its backups so far are provisional, so the next one is due
+		c.note = volumes.Note{Usage: c.note.Usage, Volume: c.volume, Settled: true}
+		s.updateNote(c)
+	}
 	switch {
 	case c.deadline.IsZero():
 		c.note.Earlier = volumes.Earlier{}
+	case c.note.Earlier.Emptied && c.note.Settled && c.restored && c.switched.After(c.note.Saved) && !slices.ContainsFunc(s.tasks, restores):
+		startOver()
 	case c.note.Settled:
 	case slices.ContainsFunc(s.tasks, accepts):
 		c.note.Earlier, c.note.Settled = volumes.Earlier{}, true
 	case !searched || !compared || slices.ContainsFunc(s.tasks, restores):
 	case earlier.Backup != "":
 		c.note.Earlier = earlier
-	case c.note.Earlier.Backup != "" && c.restored: // its backups so far are provisional, so the next one is due
-		c.note = volumes.Note{Usage: c.note.Usage, Volume: c.volume, Settled: true}
-		s.updateNote(c)
+	case c.note.Earlier.Backup != "" && c.restored:
+		startOver()
 	default:
 		c.note.Earlier, c.note.Settled = volumes.Earlier{}, true
 	}

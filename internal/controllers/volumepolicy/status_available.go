@@ -57,8 +57,12 @@ func (p *planner) availability() []metav1.Condition {
 func (p *planner) newVolumes() (list []string) {
 	for _, c := range p.claims {
 		if earlier := c.note.Earlier; c.volume != "" && c.note.IsNew() {
-			list = append(list, fmt.Sprintf("the claim %s has a new volume, without the data of its backup %s of %s",
-				c.name, earlier.Backup, earlier.Saved.UTC().Format(time.RFC3339)))
+			state := "has a new volume, without"
+			if earlier.Emptied {
+				state = "was emptied, and lacks"
+			}
+			list = append(list, fmt.Sprintf("the claim %s %s the data of its backup %s of %s",
+				c.name, state, earlier.Backup, earlier.Saved.UTC().Format(time.RFC3339)))
 		}
 	}
 	return list

@@ -176,6 +176,9 @@ func (s *state) clean() *plan.Decision {
 		return running
 	}
 	s.record.Figures = append(s.record.Figures, s.Job.Figures...)
+	for i, v := range s.record.Volumes {
+		s.record.Volumes[i].Emptied = s.Job.Earlier[v.Old.Name]
+	}
 	problems := slices.DeleteFunc([]string{cmp.Or(s.Job.Err, s.record.Problem, s.Job.Warning), s.jobProblem()}, func(text string) bool { return text == "" })
 	s.record.Problem = records.Short(strings.Join(problems, "; "))
 	if s.Job.Err != "" {

@@ -72,7 +72,9 @@ func TestChecks(t *testing.T) {
 	const absent = "absent: [{kind: Secret, name: login}]\n    residents:"
 	const term = "{requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}}]}"
 	const notReady = "{zone: b}}, spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoSchedule}]}"
-	readySince := func(at string) string { return `[{type: Ready, status: "True", lastTransitionTime: "` + at + `"}], allocatable` }
+	readySince := func(at string) string {
+		return `[{type: Ready, status: "True", lastTransitionTime: "` + at + `"}], allocatable`
+	}
 	for _, test := range [][]string{
 		{"Acting checking the size"},
 		{"Acting checking the size", pod, "affinity: {podAffinity: " + term + "}"},

@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
@@ -53,8 +54,14 @@ func (j *job) list(ctx context.Context, s session) ([]volumetasks.Backup, error)
 			return nil, err
 		}
 	}
+	j.result.Earlier = map[string]volumes.Earlier{}
+	for _, b := range saved {
+		if b.Emptied {
+			j.result.Earlier[b.Volume] = volumetasks.EarlierOf(slices.Concat(saved, earlier), volumes.Volume{Name: b.Volume, Claim: b.Claim})
+		}
+	}
 	if saved[0].Provisional {
-		j.result.Figures = []string{"provisional, because a volume is new; restores still take the earlier backup"}
+		j.result.Figures = []string{"provisional, because a volume is new or was emptied; restores still take the earlier backup"}
 	} else if j.Accepted {
 		j.result.Figures = []string{"restores now take this backup"}
 	}

@@ -77,8 +77,7 @@ func (j *job) findEarlier(ctx context.Context) map[string]volumes.Earlier {
 		if err != nil {
 			continue
 		}
-		last, _ := volumetasks.LastGood(list, volume)
-		found[volume.Name] = volumes.Earlier{Backup: fmt.Sprintf("%.8s", last.ID), Saved: last.Time, Together: len(last.With) > 0}
+		found[volume.Name] = volumetasks.EarlierOf(list, volume)
 	}
 	return found
 }

@@ -22,7 +22,7 @@ const (
 	NotesAnnotation = "storage.slipway.dev/volumes"
 	// MovingReason is the reason of a deleted Machine that waits for the moves of its volumes.
 	MovingReason = "MovingVolumes"
-	// NewVolumeReason means that a claim with backups has got a new volume, which lacks their data.
+	// NewVolumeReason means that a claim with backups has got a new volume, which lacks their data, or that its volume was emptied.
 	NewVolumeReason = "NewVolume"
 )
 
@@ -48,12 +48,14 @@ type Note struct {
 	Settled bool    `json:"settled,omitempty"`
 }
 
-// Earlier is the last good backup of a claim, which is from another volume than its present one.
+// Earlier is the last good backup of a claim whose present volume lacks that data.
 type Earlier struct {
 	Backup string    `json:"backup"`
 	Saved  time.Time `json:"saved"`
 	// Together is true if other claims were saved with it.
 	Together bool `json:"together,omitempty"`
+	// Emptied is true if a later backup has found the volume empty. Otherwise the volume is another one.
+	Emptied bool `json:"emptied,omitempty"`
 }
 
 // IsNew reports whether an application runs on a volume that lacks the data of its claim's backups.

@@ -37,7 +37,7 @@ func (t Tasks) MarkNewVolumes(ctx context.Context, list []volumetasks.Backup, st
 
 // NewVolumeError explains why a backup has not returned to some claims of its group, with both ways to continue.
 func (t Tasks) NewVolumeError(claims []string, b volumetasks.Backup, fromCluster string) error {
-	problem := "the volume of " + strings.Join(claims, ", ") + " is new, and lacks the data of the backup"
+	problem := "the volume of " + strings.Join(claims, ", ") + " is new or was emptied, and lacks the data of the backup"
 	if fromCluster == "" || fromCluster == t.Cluster.Name {
 		problem += ". If that is intended, run `" + volumetasks.AcceptCommand(t.Cluster.Namespace, t.Cluster.Name, claims[0]) + "`"
 	}
@@ -52,7 +52,7 @@ func (t Tasks) passedOver(list []volumetasks.Backup, b volumetasks.Backup, fromC
 	if at < 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s also has a provisional backup of %s, which was made with a new volume. `%s` restores that one instead",
+	return fmt.Sprintf("%s also has a provisional backup of %s, which was made with a new or emptied volume. `%s` restores that one instead",
 		b.Claim, list[at].Time.UTC().Format(time.RFC3339), t.togetherCommand(list[at], fromCluster))
 }
 

@@ -38,11 +38,18 @@ type Backup struct {
 	Repaired bool `json:"repaired,omitempty"`
 	// With names the claims that were saved together with this one. The descriptions of earlier versions lack it; see FillWith.
 	With []string `json:"with,omitempty"`
-	// Provisional is true if this claim, or one that was saved with it, had a new volume that a user had neither restored nor accepted.
+	// Provisional is true if this claim, or one that was saved with it, had a new or emptied volume that a user had neither restored nor accepted.
 	// Intended is true if a user had done so for this volume. Earlier versions set neither.
 	Provisional bool `json:"provisional,omitempty"`
 	Intended    bool `json:"intended,omitempty"`
+	// Emptied is true if this backup, or one since the last good one, has found the volume without its files. MayBeEmpty is true once a user
+	// has accepted that for this volume.
+	Emptied    bool `json:"emptied,omitempty"`
+	MayBeEmpty bool `json:"mayBeEmpty,omitempty"`
 }
+
+// IsEmpty reports whether a backup has no more than the block of its folder.
+func (b Backup) IsEmpty() bool { return b.Bytes <= 4096 }
 
 // Metadata has the labels and annotations that users and their tools have given a claim.
 type Metadata struct {

@@ -108,6 +108,7 @@ type Result struct {
 	// Usage is by the name of the PersistentVolume.
 	Usage map[string]volumes.Usage
 	// Earlier has the Unsettled whose backups could be read, by their names. The value is zero unless the volume is new.
+	// For Publish, it has the volumes that were emptied.
 	Earlier map[string]volumes.Earlier
 }
 

@@ -3,6 +3,7 @@
 package volumetasks
 
 import (
+	"fmt"
 	"slices"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
@@ -10,7 +11,7 @@ import (
 )
 
 // An application that starts before its restore gets a new volume, and soon fills that with an empty database. So a volume is judged by
-// its origin, and not by its size (docs/adr/0119-honest-restores.md). All lists are newest first.
+// its origin, and by its size only if a backup finds no file (docs/adr/0119-honest-restores.md). All lists are newest first.
 
 // AcceptAnnotation on a VolumeTask that makes a backup states, with the value true, that the present volumes of its claims are intended.
 const AcceptAnnotation = "storage.slipway.dev/accept-new-volume"
@@ -41,13 +42,30 @@ func Default(list []Backup, claim string) (none Backup, found bool) {
 }
 
 // LastGood returns the Default of a claim if its volume is new: not restored, and without a backup of its own except provisional ones.
+// A volume that was emptied counts as new.
 func LastGood(list []Backup, volume volumes.Volume) (none Backup, isNew bool) {
 	last, found := Default(list, volume.Claim)
-	hasOwn := slices.ContainsFunc(list, func(b Backup) bool { return b.Claim == volume.Claim && b.Volume == volume.Name && !b.Provisional })
-	if !found || last.Provisional || hasOwn || volume.Restored {
+	hasOwn := slices.ContainsFunc(list, func(b Backup) bool { return b.isOf(volume) && !b.Provisional })
+	if !found || last.Provisional || (hasOwn || volume.Restored) && !wasEmptied(list, volume) {
 		return none, false
 	}
 	return last, true
+}
+
+func (b Backup) isOf(volume volumes.Volume) bool {
+	return b.Claim == volume.Claim && b.Volume == volume.Name
+}
+
+// wasEmptied stays true if the application writes again, and ends with a restore or with a backup that a user has accepted.
+func wasEmptied(list []Backup, volume volumes.Volume) bool {
+	at := slices.IndexFunc(list, func(b Backup) bool { return b.isOf(volume) })
+	return at >= 0 && list[at].Emptied && (!volume.Restored || volume.Switched.Before(list[at].Time))
+}
+
+// EarlierOf is LastGood for the notes of a Machine; zero unless the volume is new.
+func EarlierOf(list []Backup, volume volumes.Volume) volumes.Earlier {
+	last, isNew := LastGood(list, volume)
+	return volumes.Earlier{Backup: fmt.Sprintf("%.8s", last.ID), Saved: last.Time, Together: len(last.With) > 0, Emptied: isNew && wasEmptied(list, volume)}
 }
 
 // BackupsOf describes the backups of a task, given the earlier ones of its claims.
@@ -55,11 +73,17 @@ func BackupsOf(record Record, earlier []Backup, accepted bool) []Backup {
 	list, provisional := make([]Backup, len(record.Volumes)), false
 	for i, v := range record.Volumes {
 		volume, _ := volumes.From(&v.Old)
+		inherits := func(flag func(Backup) bool) bool {
+			return slices.ContainsFunc(earlier, func(b Backup) bool { return b.isOf(volume) && flag(b) })
+		}
+		b := BackupOf(record, v)
+		last, _ := Default(earlier, volume.Claim)
 		_, isNew := LastGood(earlier, volume)
-		provisional = provisional || isNew && !accepted
-		list[i] = BackupOf(record, v)
-		list[i].Intended = accepted || volume.Restored ||
-			slices.ContainsFunc(earlier, func(b Backup) bool { return b.Claim == volume.Claim && b.Volume == volume.Name && b.Intended })
+		lacksFiles := wasEmptied(earlier, volume) || !isNew && b.IsEmpty() && !last.IsEmpty() && !last.Provisional
+		b.Intended = accepted || volume.Restored || inherits(func(b Backup) bool { return b.Intended })
+		b.MayBeEmpty = accepted && lacksFiles || inherits(func(b Backup) bool { return b.MayBeEmpty })
+		b.Emptied = lacksFiles && !b.MayBeEmpty
+		list[i], provisional = b, provisional || b.Emptied || isNew && !accepted
 	}
 	for i := range list {
 		list[i].Provisional = provisional

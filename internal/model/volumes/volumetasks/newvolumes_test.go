@@ -20,6 +20,9 @@ type history struct {
 	hours int
 	// restored is the name of a volume that has got a backup.
 	restored string
+	switched time.Time
+	// empty applies to the claim data.
+	empty bool
 }
 
 func (h *history) save(data, wal string, accepted bool) {
@@ -29,7 +32,10 @@ func (h *history) save(data, wal string, accepted bool) {
 		v := Volume{Backup: fmt.Sprint(pair[0], h.hours), Bytes: 40 << 20} // an empty database is not small
 		v.Old.Name, v.Old.Spec.ClaimRef = pair[1], &corev1.ObjectReference{Namespace: "shop", Name: pair[0]}
 		if pair[1] == h.restored {
-			v.Old.Annotations = map[string]string{volumes.RestoredAnnotation: "1"}
+			v.Old.Annotations = map[string]string{volumes.RestoredAnnotation: "1", volumes.SwitchedAnnotation: h.switched.Format(time.RFC3339)}
+		}
+		if h.empty && pair[0] == "data" {
+			v.Bytes = 4096
 		}
 		record.Volumes = append(record.Volumes, v)
 	}
@@ -45,7 +51,7 @@ func (h *history) expect(t *testing.T, want string) {
 	t.Helper()
 	data, _ := Default(h.list, "shop/data")
 	wal, _ := Default(h.list, "shop/wal")
-	_, isNew := LastGood(h.list, volumes.Volume{Name: "second", Claim: "shop/data", Restored: h.restored == "second"})
+	_, isNew := LastGood(h.list, volumes.Volume{Name: "second", Claim: "shop/data", Restored: h.restored == "second", Switched: h.switched})
 	if got := fmt.Sprintf("%s %s of %d, new: %t", data.ID, wal.ID, len(h.list), isNew); got != want || IsDoubtful(h.list, data) {
 		t.Errorf("got %s, want %s; doubtful: %t", got, want, IsDoubtful(h.list, data))
 	}
@@ -71,6 +77,36 @@ func TestNewVolumeDisplacesNoGoodBackup(t *testing.T) {
 		h.expect(t, "data10 wal10 of 5, new: false")
 		if h.save("third", "log", false); !h.list[0].Provisional {
 			t.Errorf("the decision to %s also covers a later volume", decision)
+		}
+	}
+}
+
+func TestEmptiedVolumeDisplacesNoGoodBackup(t *testing.T) {
+	for _, decision := range []string{"accept", "restore"} {
+		h := &history{restored: "second", empty: true}
+		h.save("second", "log", false) // before its first use
+		h.empty = false
+		h.save("second", "log", false)
+		h.expect(t, "data2 wal2 of 4, new: false")
+		for i := range 5 { // the application writes again
+			h.empty = i == 0
+			h.save("second", "log", false)
+			if got := EarlierOf(h.list, volumes.Volume{Name: "second", Claim: "shop/data"}); got.Backup != "data2" || !got.Emptied || !got.Together {
+				t.Errorf("the note is %+v", got)
+			}
+		}
+		h.expect(t, "data2 wal2 of 8, new: true")
+		if decision == "restore" {
+			h.switched = h.list[0].Time.Add(time.Minute)
+			h.expect(t, "data2 wal2 of 8, new: false")
+		}
+		for i := range 3 { // the decision outlasts its backup
+			h.save("second", "log", decision == "accept" && i == 0)
+		}
+		h.expect(t, "data10 wal10 of 4, new: false")
+		h.empty = true
+		if h.save("second", "log", false); h.list[0].Provisional != (decision == "restore") {
+			t.Errorf("after the decision to %s, the next empty backup is %+v", decision, h.list[0])
 		}
 	}
 }

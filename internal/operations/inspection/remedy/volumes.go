@@ -70,8 +70,8 @@ func forMissingFolders(cause diagnosis.Problem) []Suggestion {
 // forNewVolumes offers both ways, because only the user knows whether the application should have started without its data.
 func (a Advisor) forNewVolumes(cause diagnosis.Problem) []Suggestion {
 	namespace, cluster := cause.GetNamespace(), cause.GetName()
-	restores := []Suggestion{advice("if the application has started before its restore, bring the data back; its writes to the new volume are lost:")}
-	accepts := []Suggestion{advice("if the new volume is intended, make its backups the default of restores:")}
+	restores := []Suggestion{advice("if the application should have that data, bring it back; its writes since are lost:")}
+	accepts := []Suggestion{advice("if the volume is right as it is, make its backups the default of restores:")}
 	groups := map[string]bool{}
 	for i := range a.Tree.Machines {
 		notes := volumes.NotesOf(&a.Tree.Machines[i]).Claims
