@@ -206,6 +206,15 @@ func TestNetworkReturnsAroundAnEndpoint(t *testing.T) {
 	}
 }
 
+func TestTakenSubnetIsNotSearched(t *testing.T) {
+	engine := newFakeEngine(t)
+	engine.networks["other"] = &fakeNetwork{ID: "other", Name: "other", Subnet: "10.3.0.0/16"}
+	mustCreateLoadBalancer(t, engine.client(Options{}), LoadBalancerSpec{Address: netip.MustParseAddr("10.3.9.9"), HadAddress: true})
+	if created := engine.countCalls("/networks/create"); created != 2 {
+		t.Errorf("it has created %d networks", created)
+	}
+}
+
 func TestRootlessEngineIsRefused(t *testing.T) {
 	engine := newFakeEngine(t)
 	engine.Security = []string{"name=cgroupns", "name=rootless"}

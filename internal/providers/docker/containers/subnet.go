@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 
+	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
 	"github.com/slipway-project/slipway/internal/system/foreign"
@@ -24,9 +26,10 @@ func (c *Client) findFreeSubnet(ctx context.Context, around netip.Addr) (netip.P
 	if err := c.removeProbeNetworks(ctx); err != nil {
 		return netip.Prefix{}, err
 	}
+	searches := around.Is4() && !c.hasNetworkWith(ctx, around)
 	found, err := c.probeSubnet(ctx, c.probeNetworkName())
 	// The probes stay until the end, so that the engine offers another subnet each time.
-	for i := 1; err == nil && around.Is4() && !found.Contains(around) && i < maxProbes; i++ {
+	for i := 1; err == nil && searches && !found.Contains(around) && i < maxProbes; i++ {
 		var next netip.Prefix
 		if next, err = c.probeSubnet(ctx, c.probeNetworkName()+"-"+strconv.Itoa(i)); errors.As(err, new(*SubnetError)) {
 			err = nil
@@ -36,6 +39,14 @@ func (c *Client) findFreeSubnet(ctx context.Context, around netip.Addr) (netip.P
 		}
 	}
 	return found, cmp.Or(err, c.removeProbeNetworks(ctx))
+}
+
+// hasNetworkWith saves a search that would take all free subnets for a moment, and fail.
+func (c *Client) hasNetworkWith(ctx context.Context, address netip.Addr) bool {
+	all, _ := c.api.NetworkList(ctx, client.NetworkListOptions{})
+	return slices.ContainsFunc(all.Items, func(item network.Summary) bool {
+		return slices.ContainsFunc(item.IPAM.Config, func(config network.IPAMConfig) bool { return config.Subnet.Contains(address) })
+	})
 }
 
 func (c *Client) probeSubnet(ctx context.Context, name string) (netip.Prefix, error) {

@@ -101,7 +101,8 @@ func isEndpointMismatched(s state) bool {
 func endpointMismatchMessage(s state) string {
 	text := fmt.Sprintf("endpoint %s is not the load balancer's address %s, so clients do not reach the control plane: ", s.endpoint, s.balancer.Address)
 	if !s.balancer.Subnet.Contains(s.endpoint) {
-		return text + "the network was recreated with another subnet, which the cluster's nodes do not use; delete the cluster and create it again"
+		return text + "the network was recreated with another subnet, which the cluster's nodes do not use; delete the cluster and create it again, " +
+			"or restore it from a backup when no Docker network has the endpoint's subnet and no other cluster uses this network"
 	}
 	return text + fmt.Sprintf("free the endpoint's address if another container uses it, then delete the load balancer (docker rm -f %s); it is recreated at that address", s.balancer.Name)
 }
