@@ -165,12 +165,13 @@ func backUpFromEtcd(ctx context.Context, d datadir.Dir, client *localetcd.Client
 		Files: files, Snapshot: response.Snapshot,
 	}
 	return backup.Create(options.Path, options.Recipients, contents, func(from io.Reader) error {
-		values, checked, err := checkSnapshotIfSpace(d, from)
+		var selection keySelection
+		values, checked, err := checkSnapshotIfSpace(d, from, selection.wants)
 		if !checked && options.DatabaseNotChecked != nil {
 			options.DatabaseNotChecked()
 		}
 		if objects, unreadable := decodeObjects(files, values); checked && err == nil && unreadable == nil && options.KeysChecked != nil {
-			options.KeysChecked(FindMissingKeys(objects))
+			options.KeysChecked(FindMissingKeys(append(objects, selection.otherSecrets...)))
 		}
 		return err
 	})
@@ -178,15 +179,15 @@ func backUpFromEtcd(ctx context.Context, d datadir.Dir, client *localetcd.Client
 
 // checkSnapshotIfSpace checks the database in a snapshot. That needs a temporary copy, so it skips the
 // check if the copy could leave etcd without space to write. It then returns false, and only the
-// checksums are verified. The values are the ones that FindMissingKeys needs.
-func checkSnapshotIfSpace(d datadir.Dir, from io.Reader) (values map[string][]byte, checked bool, err error) {
+// checksums are verified.
+func checkSnapshotIfSpace(d datadir.Dir, from io.Reader, wanted func(key string) bool) (values map[string][]byte, checked bool, err error) {
 	var size uint64
 	if database, err := os.Stat(d.Path("etcd", "member", "snap", "db")); err == nil {
 		size = uint64(database.Size())
 	}
 	free, err := d.FreeSpace()
 	if err == nil && free >= size+localetcd.LogReserve {
-		values, err = localetcd.ReadSnapshot(string(d), from, concernsKeys)
+		values, err = localetcd.ReadSnapshot(string(d), from, wanted)
 	} else if err == nil {
 		err = syscall.ENOSPC
 	}

@@ -41,7 +41,7 @@ func TestBackupLeavesRoomForEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	from := &leastFree{Reader: bytes.NewReader(make([]byte, 32<<20)), home: home, least: before}
-	if _, checked, err := checkSnapshotIfSpace(home, from); err != nil || checked {
+	if _, checked, err := checkSnapshotIfSpace(home, from, new(keySelection).wants); err != nil || checked {
 		t.Errorf("checked: %t, %v", checked, err)
 	}
 	if from.least < before {

@@ -18,12 +18,15 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
+	"github.com/slipway-project/slipway/internal/model/safety/protection"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -52,16 +55,26 @@ func (m MissingKeys) String() string {
 	return text + "; if they are still lost, see: " + shell.Command("slipway why %s -n %s", "cluster/"+name, namespace)
 }
 
-// concernsKeys selects the keys of etcd that FindMissingKeys needs, so that a scheduled backup keeps no bootstrap data in memory.
-func concernsKeys(key string) bool {
+// keySelection selects the keys of etcd that FindMissingKeys needs, so that a scheduled backup keeps no bootstrap data in memory.
+type keySelection struct {
+	// otherSecrets have only their names.
+	otherSecrets []*unstructured.Unstructured
+}
+
+func (s *keySelection) wants(key string) bool {
 	switch resource := path.Base(path.Dir(path.Dir(key))); resource {
-	case "clusters", "kubeadmcontrolplanes", "volumepolicies":
+	case "clusters", "kubeadmcontrolplanes", "volumepolicies", "etcdsnapshotpolicies", "hosts":
 		return true
 	case "secrets":
 		isPair := func(purpose credentials.Purpose) bool {
 			return strings.HasSuffix(key, credentials.SecretName("", purpose))
 		}
-		return slices.ContainsFunc(credentials.Purposes(), isPair) || isPair(credentials.APIServerEtcdClient) || strings.HasSuffix(key, volumetasks.KeyName(""))
+		if slices.ContainsFunc(credentials.Purposes(), isPair) || isPair(credentials.APIServerEtcdClient) {
+			return true
+		}
+		s.otherSecrets = append(s.otherSecrets, &unstructured.Unstructured{Object: map[string]any{
+			"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"namespace": path.Base(path.Dir(key)), "name": path.Base(key)},
+		}})
 	}
 	return false
 }
@@ -70,10 +83,11 @@ func concernsKeys(key string) bool {
 func FindMissingKeys(objects []*unstructured.Unstructured) (found []MissingKeys) {
 	secrets := index[corev1.Secret](objects, schema.GroupKind{Kind: "Secret"})
 	controlPlanes := index[controlplanev1.KubeadmControlPlane](objects, controlplanev1.GroupVersion.WithKind(controlplanev1.KubeadmControlPlaneKind).GroupKind())
-	policies := map[string][]storagev1.VolumePolicy{}
-	for key, policy := range index[storagev1.VolumePolicy](objects, volumetasks.PolicyKind.GroupKind()) {
-		policies[key.Namespace] = append(policies[key.Namespace], *policy)
-	}
+	policies := values(index[storagev1.VolumePolicy](objects, volumetasks.PolicyKind.GroupKind()))
+	namedKeys := protection.NamedKeys(protection.Fleet{
+		ControlPlanes: values(controlPlanes), Hosts: values(index[hostsv1.Host](objects, hostsv1.GroupVersion.WithKind(hostsv1.HostKind).GroupKind())),
+		SnapshotPolicies: values(index[etcdv1.EtcdSnapshotPolicy](objects, etcdv1.GroupVersion.WithKind(etcdv1.EtcdSnapshotPolicyKind).GroupKind())),
+	})
 	for key, cluster := range index[clusterv1.Cluster](objects, clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind()) {
 		if !lifecycle.HasRun(cluster) || cluster.DeletionTimestamp != nil {
 			continue
@@ -87,9 +101,14 @@ func FindMissingKeys(objects []*unstructured.Unstructured) (found []MissingKeys)
 			controlPlane := cmp.Or(controlPlanes[types.NamespacedName{Namespace: key.Namespace, Name: ref.Name}], &controlplanev1.KubeadmControlPlane{})
 			names = missingPairs(key.Name, controlPlane, secret)
 		}
-		policy := volumetasks.PolicyOf(policies[key.Namespace], cluster)
-		if policy != nil && policy.Spec.Backups != nil && secret(volumetasks.KeyName(key.Name)) == nil {
-			names = append(names, volumetasks.KeyName(key.Name))
+		others := namedKeys(cluster)
+		if policy := volumetasks.PolicyOf(policies, cluster); policy != nil && policy.Spec.Backups != nil {
+			others = append(others, volumetasks.KeyName(key.Name))
+		}
+		for _, name := range others {
+			if name != "" && secret(name) == nil && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
 		}
 		if len(names) > 0 {
 			found = append(found, MissingKeys{Cluster: key.String(), Secrets: names})
@@ -130,4 +149,11 @@ func index[T any](objects []*unstructured.Unstructured, kind schema.GroupKind) m
 		}
 	}
 	return found
+}
+
+func values[T any](byName map[types.NamespacedName]*T) (all []T) {
+	for _, object := range byName {
+		all = append(all, *object)
+	}
+	return all
 }

@@ -301,11 +301,11 @@ func TestBackupOnFullDisk(t *testing.T) {
 		}
 	})
 	from := bytes.NewReader(homes.SmallSnapshot(t))
-	if _, checked, err := checkSnapshotIfSpace(datadir.Dir(folder), from); err != nil || checked || from.Len() > 0 {
+	if _, checked, err := checkSnapshotIfSpace(datadir.Dir(folder), from, new(keySelection).wants); err != nil || checked || from.Len() > 0 {
 		t.Errorf("checked: %t, %v; %d unread bytes", checked, err, from.Len())
 	}
 	damaged := bytes.Repeat([]byte{7}, 1<<16)
-	if _, _, err := checkSnapshotIfSpace(datadir.Dir(t.TempDir()), bytes.NewReader(damaged)); !errors.Is(err, localetcd.ErrDamagedSnapshot) {
+	if _, _, err := checkSnapshotIfSpace(datadir.Dir(t.TempDir()), bytes.NewReader(damaged), new(keySelection).wants); !errors.Is(err, localetcd.ErrDamagedSnapshot) {
 		t.Errorf("damaged database: %v", err)
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"os"
 	"time"
 
-	"go.etcd.io/bbolt"
-
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/system/etcdfiles"
 )
@@ -19,6 +17,7 @@ var ErrDamagedSnapshot = errors.New("new backups of it would be damaged too: kee
 
 // ReadSnapshot returns the last values of the wanted keys. It reads all pages and keys of the snapshot, because its checksum does not detect
 // damage in the original. It needs space for a temporary copy in the folder, in which Secrets stay encrypted.
+// It calls wanted once for each key that exists.
 func ReadSnapshot(folder string, from io.Reader, wanted func(key string) bool) (map[string][]byte, error) {
 	file, err := os.CreateTemp(folder, ".backup-check.*")
 	if err != nil {
@@ -36,16 +35,18 @@ func ReadSnapshot(folder string, from io.Reader, wanted func(key string) bool) (
 	if _, err := etcdfiles.Status(path); err != nil {
 		return nil, explainDamage(err)
 	}
-	_, err = appliedIndex(path, func(tx *bbolt.Tx) error {
-		return eachRevision(tx, func(key, value []byte, deleted bool) {
-			if deleted {
-				delete(values, string(key))
-			} else if wanted(string(key)) {
-				values[string(key)] = value
-			}
-		})
+	reader, err := etcdfiles.OpenReader(path)
+	if err != nil {
+		return nil, explainDamage(err)
+	}
+	defer func() { _ = reader.Close() }()
+	err = reader.Latest(func(string) bool { return true }, func(version etcdfiles.Version) (err error) {
+		if wanted(version.Key) {
+			values[version.Key], err = reader.Value(version)
+		}
+		return err
 	})
-	return values, err
+	return values, explainDamage(err)
 }
 
 func explainDamage(err error) error {

@@ -164,6 +164,21 @@ func (h holders) keepSecretsOfBackups(earlier holders) {
 	}
 }
 
+// NamedKeys returns a function for the sorted names of the Secrets that a Cluster needs, and that only the user can supply again.
+// A name may be empty.
+func NamedKeys(fleet Fleet) func(*clusterv1.Cluster) []string {
+	hostKeys, files := secretsOfHosts(fleet.Hosts), secretsOfFiles(fleet.ControlPlanes)
+	return func(cluster *clusterv1.Cluster) []string {
+		names := slices.Concat(hostKeys[types.NamespacedName{Namespace: cluster.Namespace, Name: cluster.Name}],
+			files[types.NamespacedName{Namespace: cluster.Namespace, Name: cluster.Spec.ControlPlaneRef.Name}])
+		for _, policy := range snapshots.Selecting(fleet.SnapshotPolicies, cluster) {
+			names = append(names, policy.Spec.KeySecret.Name)
+		}
+		slices.Sort(names)
+		return slices.Compact(names)
+	}
+}
+
 // secretsOfHosts returns the SSH keys by the Clusters whose nodes they reach.
 func secretsOfHosts(hosts []hostsv1.Host) map[types.NamespacedName][]string {
 	all := map[types.NamespacedName][]string{}
