@@ -47,12 +47,15 @@ func (r *Restoration) decideKey(ctx context.Context, change *Change, cluster key
 	case err != nil:
 		return fmt.Errorf("%s does not fit: %w", change.Object, err)
 	case present != nil && equality.Semantic.DeepEqual(present.Data, fitted.Data):
+	case present != nil && current.Object["immutable"] == true:
+		change.Action, change.Note = Keep, "it differs, and is immutable; save a copy, because backups may be encrypted with it, delete it, and repeat the command"
+		if whole || r.options.Overwrite && why != asNeeded {
+			return fmt.Errorf("%s exists: %s", change.Object, change.Note)
+		}
 	case present != nil && whole && !r.options.Overwrite:
 		return fmt.Errorf("%s exists with another key than the cluster in the backup has; --overwrite replaces it", change.Object)
 	case present != nil && (!r.options.Overwrite || why == asNeeded):
 		change.Action, change.Note = Keep, differs
-	case present != nil && current.Object["immutable"] == true:
-		return fmt.Errorf("%s is immutable; save a copy, because backups may be encrypted with it, delete it, and repeat the command", change.Object)
 	default:
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(fitted)
 		change.Action, change.wanted.Object["data"] = Create, fields["data"]
