@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -72,7 +73,7 @@ func (a Advisor) forNewVolumes(cause diagnosis.Problem) []Suggestion {
 	namespace, cluster := cause.GetNamespace(), cause.GetName()
 	restores := []Suggestion{advice("if the application should have that data, bring it back; its writes since are lost:")}
 	accepts := []Suggestion{advice("if the volume is right as it is, make its backups the default of restores:")}
-	groups := map[string]bool{}
+	groups, lostNamespace := map[string]bool{}, ""
 	for i := range a.Tree.Machines {
 		notes := volumes.NotesOf(&a.Tree.Machines[i]).Claims
 		for _, claim := range slices.Sorted(maps.Keys(notes)) {
@@ -81,6 +82,9 @@ func (a Advisor) forNewVolumes(cause diagnosis.Problem) []Suggestion {
 			}
 			accepts = append(accepts, Suggestion{Text: volumetasks.AcceptCommand(namespace, cluster, claim), Command: true})
 			earlier := notes[claim].Earlier
+			if !earlier.Emptied {
+				lostNamespace = path.Dir(claim)
+			}
 			command := volumetasks.Command("restore", namespace, cluster, claim) + shell.Command(" --from %s --overwrite", earlier.Backup)
 			if earlier.Together {
 				group := fmt.Sprint(path.Dir(claim), earlier.Saved.UnixNano())
@@ -94,6 +98,10 @@ func (a Advisor) forNewVolumes(cause diagnosis.Problem) []Suggestion {
 	}
 	if len(accepts) == 1 { // the Machines were not read
 		return []Suggestion{advice("see the commands with:"), run("slipway why cluster/%s%s", cluster, operations.NamespaceFlag(namespace))}
+	}
+	if _, hasSnapshots := snapshots.RecordOf(a.Tree.Cluster); hasSnapshots && lostNamespace != "" {
+		restores = append(restores, advice("if its namespace was deleted, its passwords may be new too; then take both from before, with the snapshot NAME:"),
+			run("slipway snapshot extract %s --cluster %s%s --key KEY-FILE --from NAME --overwrite", lostNamespace, cluster, operations.NamespaceFlag(namespace)))
 	}
 	return append(restores, accepts...)
 }
