@@ -47,8 +47,8 @@ their claims. Write NAMESPACE, NAMESPACE/KIND/NAME, or KIND/NAME for an object o
 any kind, and any part of a name. Without arguments, the command lists the namespaces of a snapshot.
 
 It takes the newest snapshot that has the objects, shows a plan, and asks. It leaves out what controllers
-create again, keeps what exists unless you add --overwrite, and can be repeated. It fails unless everything
-has returned, and all that was ready in the snapshot is ready again.
+create again, keeps what exists unless you add --overwrite, and can be repeated. It fails unless all that was
+missing has returned, no Secret differs, and all that was ready in the snapshot is ready again.
 
 With -o it prints the objects instead, with plain Secrets. With --store it needs no management cluster, and
 can only list and print.`,

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"crypto/rand"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -73,10 +74,15 @@ func TestExtractNamespace(t *testing.T) {
 		l.expectInShop(sum, "1000|500500")
 	})
 	l.stage("installed again", func(t *testing.T) {
+		l.w.mustKubectl(t, fmt.Sprintf(podWithClaim, "young"), "apply", "-n=shop", "-f", "-")
+		eventually(t, creationTimeout, "the policy has saved a claim that the snapshot lacks", func() string {
+			return unless(fmt.Sprint(strings.Contains(l.mustSlipway("volume", "backups", "prod"), "shop/young")), "true")
+		})
 		l.w.mustKubectl(t, "", "delete", "namespace", "shop", "--timeout=3m")
 		l.installShop()
 		l.expectInShop("select count(*) from pg_tables where tablename = 'ships'", "0")
 		l.expectRefusal(extract("--from", saved, "--yes"), "has a new volume", "--overwrite")
+		l.w.mustKubectl(t, "", "wait", "-n=shop", "pvc/young", "--for=jsonpath={.status.phase}=Bound", "--timeout=1m")
 		expectParts(t, extract("--from", saved, "--overwrite", "--yes").String(), "exit code 0", "OVERWRITE its data")
 		l.w.mustKubectl(t, "", "delete", "-n=shop", "pods", "-l", "uses=postgres")
 		l.expectInShop(sum, "1000|500500")

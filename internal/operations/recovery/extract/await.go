@@ -21,6 +21,8 @@ import (
 type health struct {
 	// pods is the number of ready ones, up to the wanted number. A DaemonSet counts one, because the Nodes may have changed.
 	pods int64
+	// short is true if it wanted more.
+	short bool
 	// ready is the condition Ready.
 	ready bool
 	// address is that of a load balancer.
@@ -31,7 +33,7 @@ func healthOf(o *unstructured.Unstructured) (h health) {
 	h.ready = isTrue(o, "Ready")
 	h.pods, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
 	if wanted, found, _ := unstructured.NestedInt64(o.Object, "spec", "replicas"); found {
-		h.pods = min(h.pods, wanted)
+		h.pods, h.short = min(h.pods, wanted), h.pods < wanted && slices.Contains([]string{"Deployment", "StatefulSet"}, o.GetKind())
 	}
 	if daemons, _, _ := unstructured.NestedInt64(o.Object, "status", "numberReady"); daemons > 0 {
 		h.pods = 1
@@ -54,6 +56,7 @@ func (h health) lack(live *unstructured.Unstructured) string {
 		h.pods = min(h.pods, wanted)
 	}
 	switch {
+	case text(live, "status", "phase") == string(corev1.PodSucceeded):
 	case now.pods < h.pods:
 		return fmt.Sprintf("has %d of %s", now.pods, phrase.Plural(int(h.pods), "ready Pod"))
 	case h.ready && !now.ready:
@@ -81,6 +84,9 @@ func (r *run) await(ctx context.Context, objects []*object, limit time.Duration)
 				cause := o.String() + " " + lack + r.podProblem(ctx, o.Namespace)
 				r.progress.Phase("Waiting until the application is ready", cause)
 				return cause, nil
+			}
+			if o.health.short && healthOf(live).short {
+				r.result("%s lacks ready Pods, as it did in the snapshot%s", o, r.podProblem(ctx, o.Namespace))
 			}
 			if address := healthOf(live).address; o.health.address != "" && address != o.health.address {
 				r.result("%s has the address %s now; it had %s", o, address, o.health.address)

@@ -15,15 +15,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/data/etcd/contents"
 	volumemodel "github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/recovery"
 	volumeops "github.com/slipway-project/slipway/internal/operations/volumes"
 )
 
 // claim is the plan for the data of a PersistentVolumeClaim.
 type claim struct {
-	// name is NAMESPACE/NAME, and saved the volume that it had in the snapshot; nil if it had none.
+	// name is NAMESPACE/NAME, and saved the volume that it had in the snapshot, which has no name if it had none.
 	name  string
 	saved *corev1.PersistentVolume
 	// At most one of these is the source of its data.
@@ -51,7 +53,8 @@ type storageFacts struct {
 
 func (p *Plan) planClaims(ctx context.Context) error {
 	objects := p.inStage(storage)
-	if len(objects) == 0 {
+	whole := p.where(func(o *object) bool { return o.Resource == namespaces && !o.implied })
+	if len(objects)+len(whole) == 0 {
 		return nil
 	}
 	facts, list := storageFacts{volumes: map[string]*corev1.PersistentVolume{}}, &corev1.PersistentVolumeList{}
@@ -74,19 +77,40 @@ func (p *Plan) planClaims(ctx context.Context) error {
 			lacking = append(lacking, o)
 		}
 	}
-	if len(lacking) == 0 {
+	if len(lacking)+len(whole) == 0 {
 		return nil
 	}
 	backups, _, err := recovery.VolumeBackups(ctx, p.Tasks.Client, p.Tasks.Cluster)
-	if err != nil {
+	if err != nil && len(lacking) > 0 {
 		return err
+	} else if err != nil {
+		p.notes = append(p.notes, "Claims that are newer than the snapshot cannot be found: "+operations.ErrorText(err))
 	}
-	p.assignBackups(lacking, backups)
+	p.findNewer(whole, backups, facts)
+	p.assignBackups(append(lacking, p.newer...), backups)
 	return p.choosePlaces(ctx, lacking)
 }
 
+// findNewer finds the lost claims that the snapshot lacks. A later backup proves that a claim is newer; with only earlier ones, it was deleted.
+func (p *Plan) findNewer(whole []*object, backups []volumetasks.Backup, facts storageFacts) {
+	known := map[contents.Key]bool{}
+	for _, o := range slices.Concat(p.inStage(storage), p.leftOut) {
+		known[o.Key] = true
+	}
+	for _, b := range backups {
+		namespace, name, _ := strings.Cut(b.Claim, "/")
+		key := contents.Key{Resource: claims, Namespace: namespace, Name: name}
+		isLost := facts.bound[b.Claim] == "" || facts.states[b.Claim] == volumeops.NoVolume // an interrupted task may have created it
+		if b.Time.After(p.Time) && !known[key] && isLost && slices.ContainsFunc(whole, func(o *object) bool { return o.Name == namespace }) {
+			o := &object{kind: corev1.SchemeGroupVersion.WithKind(claimKind), state: missing, claim: &claim{name: b.Claim, saved: &corev1.PersistentVolume{}}}
+			o.Key, known[key], p.newer = key, true, append(p.newer, o)
+			p.notes = append(p.notes, b.Claim+" is newer than the snapshot, so only its data returns; apply the workloads that use it again")
+		}
+	}
+}
+
 func (p *Plan) readClaim(ctx context.Context, o *object) (*claim, error) {
-	c := &claim{name: o.Namespace + "/" + o.Name}
+	c := &claim{name: o.Namespace + "/" + o.Name, saved: &corev1.PersistentVolume{}}
 	saved, err := p.Object(ctx, o.Entry)
 	if err != nil {
 		return nil, err
@@ -98,15 +122,14 @@ func (p *Plan) readClaim(ctx context.Context, o *object) (*claim, error) {
 	if saved, err = p.Object(ctx, entry); err != nil {
 		return nil, fmt.Errorf("cannot read the volume of %s: %w", o, err)
 	}
-	c.saved = &corev1.PersistentVolume{}
 	return c, runtime.DefaultUnstructuredConverter.FromUnstructured(saved.Object, c.saved)
 }
 
 // needsBackup prefers a volume that has outlived its claim, because its data is newer than any backup.
 func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 	c := o.claim
-	if c.saved == nil {
-		return false
+	if c.saved.Name == "" { // it may have got its data after the snapshot
+		return o.state == missing || facts.states[c.name] == volumeops.NoVolume
 	}
 	present := facts.volumes[facts.bound[c.name]]
 	switch state := facts.states[c.name]; {
@@ -181,6 +204,7 @@ func (p *Plan) assignBackups(lacking []*object, all []volumetasks.Backup) {
 func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 	c := o.claim
 	switch {
+	case c.saved.Name == "" && c.backup == nil: // nothing shows that it has ever had data
 	case c.successor != "" && c.backup == nil:
 		c.shortfall = fmt.Errorf("%s has a new volume, and its earlier data has no backup", o)
 	case c.successor != "" && !p.Overwrite:
@@ -209,7 +233,7 @@ func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 }
 
 func (p *Plan) selectsClaim(name string) bool {
-	return slices.ContainsFunc(p.objects, func(o *object) bool { return o.claim != nil && o.claim.name == name })
+	return slices.ContainsFunc(slices.Concat(p.objects, p.newer), func(o *object) bool { return o.claim != nil && o.claim.name == name })
 }
 
 // choosePlaces returns each volume to its Node if that can take Pods. A restore chooses by the Pods of a claim, which do not exist yet.

@@ -5,6 +5,7 @@ package extract
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,11 +35,15 @@ func TestSourceOfData(t *testing.T) {
 		retained  *corev1.PersistentVolume
 		backups   []volumetasks.Backup
 		overwrite bool
+		unbound   bool
 		want      string
 	}{
 		"the backup fits the snapshot's password": {backups: both, want: "create, with backup saved2"},
 		"its volume was restored before":          {backups: both[:1], want: "create, with backup new3"},
 		"no backup":                               {want: "create EMPTY"},
+		"pending in the snapshot":                 {unbound: true, backups: both[:1], want: "create, with backup new3"},
+		"never used":                              {unbound: true},
+		"pending, and in use since":               {unbound: true, state: volumeops.HasData, present: volume("new", nil), backups: both, overwrite: true},
 		"an interrupted task":                     {state: volumeops.NoVolume, backups: both, want: "fill with backup saved2"},
 		"its own data is never replaced":          {state: volumeops.HasData, present: volume("saved", nil), backups: both, overwrite: true},
 		"restored data is not replaced again": {
@@ -63,6 +68,9 @@ func TestSourceOfData(t *testing.T) {
 			if o.Key = (contents.Key{Resource: claims, Namespace: "shop", Name: "data"}); c.state == "" {
 				o.state = missing
 			}
+			if c.unbound {
+				o.claim.saved.Name = ""
+			}
 			p := &Plan{Found: &Found{}, Target: targetOf(t, nil)}
 			p.Overwrite = c.overwrite
 			facts := storageFacts{states: map[string]volumeops.State{"shop/data": c.state}, bound: map[string]string{"shop/data": "present"},
@@ -82,5 +90,22 @@ func TestSourceOfData(t *testing.T) {
 				t.Errorf("the transfers are %+v", p.transfers)
 			}
 		})
+	}
+}
+
+func TestClaimThatIsNewerThanTheSnapshotReturns(t *testing.T) {
+	p := &Plan{Found: &Found{Snapshot: &contents.Snapshot{}}, Target: targetOf(t, nil)}
+	p.Time = time.Unix(1000, 0)
+	var backups []volumetasks.Backup
+	for i, name := range []string{"shop/deleted", "shop/young", "shop/young", "shop/running", "other/young"} {
+		backups = slices.Insert(backups, 0, volumetasks.Backup{ID: fmt.Sprint("b", i), Claim: name, Volume: "a", Time: time.Unix(int64(1+i)*900, 0)})
+	}
+	namespace := &object{}
+	namespace.Name = "shop"
+	p.findNewer([]*object{namespace}, backups, storageFacts{bound: map[string]string{"shop/running": "a"}})
+	p.assignBackups(p.newer, backups)
+	expectParts(t, printed(p), "shop/persistentvolumeclaim/young | missing | create, with backup b2", "shop/young is newer than the snapshot")
+	if !p.HasWork() || len(p.Rows()) != 2 || len(p.transfers) != 1 || len(p.transfers[0].groups) != 1 || p.transfers[0].options.Overwrite {
+		t.Errorf("the plan is\n%s\nwith the transfers %+v", printed(p), p.transfers)
 	}
 }

@@ -222,7 +222,13 @@ func testNamespace(t *testing.T, source Source, to server) {
 	if results, err = restore(t.Context(), again, time.Millisecond); again.HasWork() || strings.Contains(printed(again), "differs") || results != "" {
 		t.Errorf("a repetition has the plan\n%s\nand the results %s", printed(again), results)
 	}
-	expectParts(t, err, "shop/deployment/web has 0 of 1 ready Pod")
+	expectParts(t, err, "shop/deployment/web has 0 of 1 ready Pod", "repeat the command with --from "+again.Name)
+	web := to.get(t, "apps/v1", "Deployment", "shop", "web")
+	web.Object["status"] = map[string]any{"replicas": int64(1), "readyReplicas": int64(1)}
+	must(t, to.Status().Update(t.Context(), web))
+	results, err = restore(t.Context(), planOf(t, source, targetOf(t, to), "shop"), time.Minute)
+	must(t, err)
+	expectParts(t, results, "shop/statefulset/db lacks ready Pods, as it did in the snapshot")
 }
 
 // expectOperated also proves that Helm can change its fields without a conflict.
@@ -256,8 +262,11 @@ func testOverwrite(t *testing.T, source Source, to server) {
 	expectParts(t, printed(whole), "shop/configmap/settings | differs | keep", "Without --overwrite")
 	expectParts(t, errors.Join(single.Shortfalls()...), "replace it with --overwrite")
 
+	must(t, to.Patch(t.Context(), to.get(t, "v1", "Secret", "shop", "db"), client.RawPatch(types.MergePatchType, []byte(`{"data": {"password": "bmV3"}}`))))
+	expectParts(t, errors.Join(planOf(t, source, target, "shop").Shortfalls()...), "shop/secret/db exists with other content")
+
 	target.Overwrite = true
-	results, err := restore(t.Context(), planOf(t, source, target, "shop/*/sett*"), 0)
+	results, err := restore(t.Context(), planOf(t, source, target, "shop/*/sett*", "shop/secret/db"), 0)
 	if data := fmt.Sprint(to.get(t, "v1", "ConfigMap", "shop", "settings").Object["data"]); err != nil || data != "map[color:blue]" {
 		t.Errorf("the ConfigMap has %s after %s%v", data, results, err)
 	}

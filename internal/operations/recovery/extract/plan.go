@@ -50,6 +50,8 @@ type Plan struct {
 	notes []string
 	// transfers are the restores of volume backups.
 	transfers []transfer
+	// newer are the claims that only their backups know.
+	newer []*object
 }
 
 // NewPlan reads the cluster, and changes nothing.
@@ -142,13 +144,13 @@ func (p *Plan) writes(o *object) bool {
 
 // HasWork is also true if an interrupted run has left some.
 func (p *Plan) HasWork() bool {
-	return slices.ContainsFunc(p.objects, func(o *object) bool { return p.writes(o) || o.ours })
+	return len(p.newer) > 0 || slices.ContainsFunc(p.objects, func(o *object) bool { return p.writes(o) || o.ours })
 }
 
 // Rows returns a table of the objects in their order.
 func (p *Plan) Rows() [][]string {
 	rows := [][]string{{"OBJECT", "NOW", "ACTION"}}
-	for _, o := range p.objects {
+	for _, o := range slices.Concat(p.objects, p.newer) {
 		action := "keep"
 		switch {
 		case o.implied && o.state == same:
@@ -203,7 +205,7 @@ func (p *Plan) Shortfalls() (problems []error) {
 			kinds[o.Resource] = true
 			problems = append(problems, fmt.Errorf("the cluster does not serve %s of %s, such as %s. If its CRD is gone, add the argument %s",
 				o.kind.Kind, o.kind.GroupVersion(), o, shell.Quote("customresourcedefinition/"+o.Resource)))
-		case o.state == differs && o.named && !p.Overwrite:
+		case o.state == differs && (o.named || o.Resource == "secrets") && !p.Overwrite: // a new password does not fit the earlier data
 			problems = append(problems, fmt.Errorf("%s exists with other content; replace it with --overwrite, or see the snapshot's with -o yaml", o))
 		case o.claim != nil && o.claim.shortfall != nil:
 			problems = append(problems, o.claim.shortfall)
@@ -214,7 +216,8 @@ func (p *Plan) Shortfalls() (problems []error) {
 
 // Question asks for the consent to the plan.
 func (p *Plan) Question() string {
-	question := "Restore " + phrase.Plural(len(p.where(func(o *object) bool { return p.writes(o) || o.ours })), "object") + " in Cluster " + p.Tasks.Cluster.Name
+	count := len(p.newer) + len(p.where(func(o *object) bool { return p.writes(o) || o.ours }))
+	question := "Restore " + phrase.Plural(count, "object") + " in Cluster " + p.Tasks.Cluster.Name
 	if slices.ContainsFunc(p.transfers, func(t transfer) bool { return t.options.Overwrite }) {
 		question += ", and give up the present data of the claims with OVERWRITE"
 	}

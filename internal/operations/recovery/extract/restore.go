@@ -62,15 +62,19 @@ func (p *Plan) Restore(ctx context.Context, wait time.Duration, progress Progres
 	if written := p.where(func(o *object) bool { return o.ours }); len(written) > 0 {
 		progress.Result(fmt.Sprintf("Restored %s from snapshot %s", phrase.Plural(len(written), "object"), p.Name))
 	}
-	if wait > 0 { // an earlier run may have written the same objects, and given up its wait
-		problems = append(problems, r.await(ctx, p.where(func(o *object) bool { return o.ours || o.state == same }), wait))
+	if wait == 0 {
+		return errors.Join(problems...)
+	}
+	// An earlier run may have written the objects, and given up its wait. A later snapshot would take that for their usual state.
+	if err := r.await(ctx, p.where(func(o *object) bool { return o.state != unserved }), wait); err != nil {
+		problems = append(problems, err, fmt.Errorf("to wait again, repeat the command with --from %s", p.Name))
 	}
 	return errors.Join(problems...)
 }
 
 func (r *run) runStage(ctx context.Context, current stage) error {
 	objects := slices.DeleteFunc(r.inStage(current), func(o *object) bool { return !r.writes(o) })
-	if len(objects) == 0 {
+	if len(objects) == 0 && (current != storage || len(r.newer) == 0) {
 		return nil
 	}
 	phase := "Restoring Secrets and settings"
