@@ -37,8 +37,8 @@ func TestBackupLacksAKeyThatAnObjectNames(t *testing.T) {
 	for _, text := range []string{
 		`{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: a, name: demo},
 		  spec: {controlPlaneRef: {kind: Other, name: demo}}, status: {initialization: {controlPlaneInitialized: true}}}`,
-		`{apiVersion: hosts.slipway.dev/v1alpha1, kind: Host, metadata: {namespace: a, name: used}, spec: {keySecret: ssh, claim: {cluster: demo}}}`,
-		`{apiVersion: hosts.slipway.dev/v1alpha1, kind: Host, metadata: {namespace: a, name: free}, spec: {keySecret: spare}}`,
+		`{apiVersion: infrastructure.slipway.dev/v1alpha1, kind: Host, metadata: {namespace: a, name: used}, spec: {keySecret: ssh, claim: {cluster: demo}}}`,
+		`{apiVersion: infrastructure.slipway.dev/v1alpha1, kind: Host, metadata: {namespace: a, name: free}, spec: {keySecret: spare}}`,
 		`{apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {namespace: a, name: all}, spec: {keySecret: {name: age}}}`,
 	} {
 		object := &unstructured.Unstructured{}
