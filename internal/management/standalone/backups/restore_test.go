@@ -305,7 +305,8 @@ func TestBackupOnFullDisk(t *testing.T) {
 		t.Errorf("checked: %t, %v; %d unread bytes", checked, err, from.Len())
 	}
 	damaged := bytes.Repeat([]byte{7}, 1<<16)
-	if _, _, err := checkSnapshotIfSpace(datadir.Dir(t.TempDir()), bytes.NewReader(damaged), new(keySelection).wants); !errors.Is(err, localetcd.ErrDamagedSnapshot) {
+	_, _, err := checkSnapshotIfSpace(datadir.Dir(t.TempDir()), bytes.NewReader(damaged), new(keySelection).wants)
+	if !errors.Is(err, localetcd.ErrDamagedSnapshot) {
 		t.Errorf("damaged database: %v", err)
 	}
 }

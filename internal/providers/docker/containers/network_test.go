@@ -200,7 +200,8 @@ func TestNetworkReturnsAroundAnEndpoint(t *testing.T) {
 			return 0, ""
 		}
 		got := mustCreateLoadBalancer(t, engine.client(Options{}), LoadBalancerSpec{Address: netip.MustParseAddr(c.endpoint), HadAddress: c.had})
-		if got.Subnet.String() != c.want || got.Subnet.Contains(netip.MustParseAddr(c.endpoint)) != (got.Address.String() == c.endpoint) || len(engine.networks) != 1 {
+		isAtEndpoint := got.Address.String() == c.endpoint
+		if got.Subnet.String() != c.want || got.Subnet.Contains(netip.MustParseAddr(c.endpoint)) != isAtEndpoint || len(engine.networks) != 1 {
 			t.Errorf("%+v: it is at %s in %s, with %d networks", c, got.Address, got.Subnet, len(engine.networks))
 		}
 	}
