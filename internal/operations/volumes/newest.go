@@ -12,6 +12,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
+// emptyBytes is the size of an empty folder.
+const emptyBytes = 4096
+
 // Newest returns the newest backup of each claim, in the groups that were saved together, newest first. It passes over provisional
 // backups, over the ones that earlier versions have made of empty volumes after a loss, and over incomplete groups.
 func Newest(list []volumetasks.Backup) (groups [][]volumetasks.Backup) {
@@ -43,11 +46,11 @@ func Newest(list []volumetasks.Backup) (groups [][]volumetasks.Backup) {
 // isEmptySuccessor is false for an empty claim in a group with data, which must stay whole.
 func isEmptySuccessor(list []volumetasks.Backup, i int) bool {
 	b := list[i]
-	return b.IsEmpty() && !b.Intended &&
+	return b.Bytes <= emptyBytes && !b.Intended &&
 		slices.ContainsFunc(list[i:], func(old volumetasks.Backup) bool {
-			return old.Claim == b.Claim && old.Volume != b.Volume && !old.IsEmpty()
+			return old.Claim == b.Claim && old.Volume != b.Volume && old.Bytes > emptyBytes
 		}) &&
-		!slices.ContainsFunc(list, func(other volumetasks.Backup) bool { return !other.IsEmpty() && volumetasks.Together(b, other) })
+		!slices.ContainsFunc(list, func(other volumetasks.Backup) bool { return other.Bytes > emptyBytes && volumetasks.Together(b, other) })
 }
 
 // Claims returns the names of the claims of backups.

@@ -179,14 +179,19 @@ func (s *State) deleteOld(series backup.Series, newest string) error {
 func (r Result) withLastComplete(found []MissingKeys, earlier []string) []MissingKeys {
 	for i := range found {
 		at := slices.IndexFunc(r.MissingKeys, func(before MissingKeys) bool { return before.Cluster == found[i].Cluster })
-		switch last := filepath.Base(r.Last); {
-		case at >= 0:
-			found[i].Kept = slices.DeleteFunc(slices.Clone(r.MissingKeys[at].Kept), func(name string) bool { return !slices.Contains(earlier, name) })
-		case r.KeysChecked && slices.Contains(earlier, last):
-			found[i].Kept = []string{last}
-		default:
-			found[i].Kept = earlier
+		var before MissingKeys
+		if at >= 0 {
+			before = r.MissingKeys[at]
 		}
+		kept := before.Kept
+		switch last := filepath.Base(r.Last); {
+		case at >= 0 && !slices.ContainsFunc(found[i].Secrets, func(name string) bool { return !slices.Contains(before.Secrets, name) }):
+		case r.KeysChecked && slices.Contains(earlier, last): // it has the keys that are newly lost
+			kept = append(slices.Clone(kept), last)
+		default:
+			kept = earlier
+		}
+		found[i].Kept = slices.DeleteFunc(slices.Clone(earlier), func(name string) bool { return !slices.Contains(kept, name) })
 	}
 	return found
 }

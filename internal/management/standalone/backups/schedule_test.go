@@ -51,6 +51,10 @@ func TestLastBackupWithTheKeysOfEachClusterStays(t *testing.T) {
 		{lacking: "b", forget: true, want: []int{2, 5, 6}}, // as after a new schedule
 		{lacking: "b", want: []int{2, 5, 7}},
 		{want: []int{8}},
+		{lacking: "a/ssh", want: []int{8, 9}},
+		{lacking: "a/ssh", want: []int{8, 10}},
+		{lacking: "a/ssh/ca", want: []int{8, 10, 11}},
+		{lacking: "a/ssh/ca", want: []int{8, 10, 12}},
 	} {
 		now := time.Date(2026, 1, 1+day, 3, 0, 0, 0, time.UTC)
 		path, regularAt := series.Path(now), time.Time{}
@@ -66,7 +70,8 @@ func TestLastBackupWithTheKeysOfEachClusterStays(t *testing.T) {
 		}
 		var missing []MissingKeys
 		for cluster := range strings.FieldsSeq(c.lacking) {
-			missing = append(missing, MissingKeys{Cluster: cluster})
+			names := strings.Split(cluster, "/")
+			missing = append(missing, MissingKeys{Cluster: names[0], Secrets: names[1:]})
 		}
 		days[filepath.Base(path)] = day
 		state.Result = Result{Last: path, RegularAt: regularAt, KeysChecked: true, MissingKeys: state.Result.withLastComplete(missing, earlier)}
