@@ -133,7 +133,7 @@ func (l journal) testEarlyStart(t *testing.T) {
 // testEmptied takes the remedy after the application has written again.
 func (l journal) testEmptied(t *testing.T) {
 	l.volume(t, "backup", "shop/data")
-	l.in(t, "rm /data/rows")
+	l.in(t, "rm /data/rows; mkdir /data/folder")
 	expectParts(t, l.volume(t, "backup", "shop/data"), "provisional")
 	l.write(t, "empty")
 	l.followRemedy(t, "shop/data was emptied")

@@ -102,11 +102,12 @@ func TestEmptiedVolumeIsAFindingUntilADecision(t *testing.T) {
 		s.end(func(r *volumetasks.Record) { r.Volumes[0].Emptied = volumes.Earlier{Backup: "5e0c7a31", Emptied: true} })
 		s.expect(t, emptied, true)
 		s.Tasks, s.Now = nil, start.Add(time.Minute)
+		s.setVolume(volumes.Volume{Name: "pvc-0", Restored: true, Switched: start.Add(time.Second)}) // a move
 		s.expect(t, emptied, true)
 		if decision == "restore" {
 			s.add(storagev1.Restore, volumetasks.Record{Step: volumetasks.Starting, Switched: true}, "")
 			s.end(func(*volumetasks.Record) {})
-			s.setVolume(volumes.Volume{Name: "pvc-0", Restored: true, Switched: s.Now})
+			s.setVolume(volumes.Volume{Name: "pvc-0", Restored: true, Switched: s.Now, RestoredAt: s.Now})
 			s.expect(t, emptied, true) // it can still be reverted
 		} else {
 			s.add(storagev1.Backup, volumetasks.Record{Step: volumetasks.Cleaning, Saved: s.Now}, "")

@@ -71,7 +71,7 @@ func (s *state) nextSearch() volumetasks.Run {
 		if s.Policy.Backups != nil && !volumetasks.RuleFor(s.Policy.Backups, c.name).Skip {
 			run.Inputs += " " + c.volume
 			if !c.note.Settled {
-				run.Unsettled = append(run.Unsettled, volumes.Volume{Name: c.volume, Claim: c.name, Restored: c.restored, Switched: c.switched})
+				run.Unsettled = append(run.Unsettled, volumes.Volume{Name: c.volume, Claim: c.name, Restored: c.restored, RestoredAt: c.restoredAt})
 			}
 		}
 	}

@@ -54,9 +54,10 @@ type claim struct {
 	name    string
 	machine *clusterv1.Machine
 	// volume is empty if the Machine has only a copy.
-	volume   string
-	switched time.Time
-	restored bool
+	volume     string
+	switched   time.Time
+	restored   bool
+	restoredAt time.Time
 	// copy is one of its other volumes there.
 	copy string
 	note volumes.Note
@@ -109,7 +110,7 @@ func (s *state) add(machine *clusterv1.Machine, volume volumes.Volume) {
 	}
 	if volume.InUse() {
 		c := s.claims[len(s.claims)-1]
-		c.volume, c.switched, c.restored = volume.Name, volume.Switched, volume.Restored
+		c.volume, c.switched, c.restored, c.restoredAt = volume.Name, volume.Switched, volume.Restored, volume.RestoredAt
 	} else {
 		s.claims[len(s.claims)-1].copy = volume.Name
 	}
@@ -161,7 +162,7 @@ func (s *state) settle(c *claim, searched bool) {
 	switch {
 	case c.deadline.IsZero():
 		c.note.Earlier = volumes.Earlier{}
-	case c.note.Earlier.Emptied && c.note.Settled && c.restored && c.switched.After(c.note.Saved) && !slices.ContainsFunc(s.tasks, restores):
+	case c.note.Earlier.Emptied && c.note.Settled && c.restoredAt.After(c.note.Saved) && !slices.ContainsFunc(s.tasks, restores):
 		startOver()
 	case c.note.Settled:
 	case slices.ContainsFunc(s.tasks, accepts):

@@ -136,6 +136,7 @@ func (s *state) include(claim *corev1.PersistentVolumeClaim) (refusal string) {
 	v := s.describe(volume)
 	if s.isBackup() {
 		v.Metadata = volumetasks.MetadataOf(claim)
+		v.Ephemeral = isEphemeral(claim)
 	}
 	s.record.Volumes = append(s.record.Volumes, v)
 	return ""

@@ -191,6 +191,9 @@ func (s *state) finish() *plan.Decision {
 	s.record.Saved = cmp.Or(s.Job.Saved, s.Job.Ended.Add(-s.Job.Took)).UTC().Truncate(time.Millisecond)
 	for i := range s.record.Volumes {
 		s.record.Volumes[i].Backup = s.Job.Backups[i]
+		if i < len(s.Job.Files) {
+			s.record.Volumes[i].Files = new(s.Job.Files[i])
+		}
 	}
 	if !s.stopsPods() {
 		return s.advance(volumetasks.Cleaning)

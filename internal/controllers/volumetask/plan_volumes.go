@@ -97,7 +97,7 @@ func (s *state) manifest(v volumetasks.Volume, of side) *corev1.PersistentVolume
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, selectedNode, s.record.Target.Node)
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, volumes.SwitchedAnnotation, s.record.Since.Format(time.RFC3339))
 		if s.isRestore() {
-			metav1.SetMetaDataAnnotation(&volume.ObjectMeta, volumes.RestoredAnnotation, cmp.Or(v.From, s.record.From.ID))
+			metav1.SetMetaDataAnnotation(&volume.ObjectMeta, volumes.RestoredAnnotation, cmp.Or(v.From, s.record.From.ID)+" "+s.record.Since.Format(time.RFC3339))
 		}
 		setFolder(volume, v.Folder)
 		volume.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{

@@ -83,7 +83,7 @@ func (j *job) backup(ctx context.Context) error {
 	if err == nil && (len(report.Snapshots) != len(s.Folders) || slices.ContainsFunc(report.Snapshots, func(id string) bool { return !isID(id) })) {
 		err = fmt.Errorf("Machine %s reports no backup", j.Record.Source.Machine)
 	}
-	j.result.Backups, j.result.Sent = report.Snapshots, report.Sent
+	j.result.Backups, j.result.Files, j.result.Sent = report.Snapshots, report.Files, report.Sent
 	return err
 }
 

@@ -26,7 +26,7 @@ const CopyAnnotation = "storage.slipway.dev/copy-of"
 // SwitchedAnnotation on a PersistentVolume is the time at which a move or a restore has given it its present folder.
 const SwitchedAnnotation = "storage.slipway.dev/switched"
 
-// RestoredAnnotation on a PersistentVolume is the ID of the last backup that was restored into it.
+// RestoredAnnotation on a PersistentVolume is the ID of the last backup that was restored into it, and the time of that restore.
 const RestoredAnnotation = "storage.slipway.dev/restored-from"
 
 // CheckClaim is the claim of `slipway check cluster`, and starts the name of its namespace. A killed check must not hold a Machine.
@@ -42,8 +42,9 @@ type Volume struct {
 	// Copy is true for the old or the new folder of a claim, while a VolumeTask works on it.
 	Copy     bool      `json:"copy,omitempty"`
 	Switched time.Time `json:"switched,omitzero"`
-	// Restored is true if the volume has got the data of a backup.
-	Restored bool `json:"restored,omitempty"`
+	// Restored is true if the volume has got the data of a backup. Unlike Switched, RestoredAt outlasts a move.
+	Restored   bool      `json:"restored,omitempty"`
+	RestoredAt time.Time `json:"restoredAt,omitzero"`
 	// Foreign is true for other provisioners, whose volumes only cause warnings.
 	Foreign bool `json:"foreign,omitempty"`
 }
@@ -77,6 +78,10 @@ func HostOf(volume *corev1.PersistentVolume) string {
 func From(object *corev1.PersistentVolume) (volume Volume, hasData bool) {
 	volume = Volume{Name: object.Name, Foreign: object.Annotations["pv.kubernetes.io/provisioned-by"] != Provisioner}
 	volume.Restored = object.Annotations[RestoredAnnotation] != ""
+	_, at, _ := strings.Cut(object.Annotations[RestoredAnnotation], " ")
+	if restored, err := time.Parse(time.RFC3339, at); err == nil {
+		volume.RestoredAt = restored.UTC()
+	}
 	if switched, err := time.Parse(time.RFC3339, object.Annotations[SwitchedAnnotation]); err == nil {
 		volume.Switched = switched.UTC()
 	}

@@ -91,8 +91,8 @@ type VolumeReport struct {
 	Pause   Pause
 	// Done counts the bytes that were read, and Sent the ones that were new.
 	Done, Sent int64
-	// Sizes, Missing and Snapshots have an entry for each folder.
-	Sizes          []int64
+	// Sizes, Missing, Snapshots and Files have an entry for each folder. Earlier agents report no Files.
+	Sizes, Files   []int64
 	Missing        []bool
 	Snapshots      []string
 	Free, Capacity int64

@@ -135,6 +135,7 @@ func (s *session) follow(output io.Reader) (problem string) {
 			Restored int64  `json:"bytes_restored"`
 			Added    int64  `json:"data_added_packed"`
 			Snapshot string `json:"snapshot_id"`
+			Files    int64  `json:"total_files_processed"`
 		}
 		if json.Unmarshal(lines.Bytes(), &m) != nil {
 			continue
@@ -144,7 +145,7 @@ func (s *session) follow(output io.Reader) (problem string) {
 		}
 		s.progress.Sent.Add(m.Added)
 		if m.Snapshot != "" {
-			s.result.Snapshots = append(s.result.Snapshots, m.Snapshot)
+			s.result.Snapshots, s.result.Files = append(s.result.Snapshots, m.Snapshot), append(s.result.Files, m.Files)
 		}
 		if text := cmp.Or(m.Error.Message, m.Message); s.Verb != "backup" || !resticMissesFile(text) && m.Code != incomplete {
 			problem = cmp.Or(problem, text)

@@ -28,6 +28,8 @@ type Backup struct {
 	Time        time.Time             `json:"time"`
 	Consistency storagev1.Consistency `json:"consistency"`
 	Bytes       int64                 `json:"bytes"`
+	// Files is nil in the descriptions of earlier versions. Bytes counts folders too.
+	Files *int64 `json:"files,omitempty"`
 	// Volume distinguishes claims that have had the same name. The other fields are for a new claim.
 	Volume       string                              `json:"volume"`
 	StorageClass string                              `json:"storageClass"`
@@ -48,13 +50,12 @@ type Backup struct {
 	MayBeEmpty bool `json:"mayBeEmpty,omitempty"`
 }
 
-// IsEmpty reports whether a backup has no more than the block of its folder.
-func (b Backup) IsEmpty() bool { return b.Bytes <= 4096 }
-
 // Metadata has the labels and annotations that users and their tools have given a claim.
 type Metadata struct {
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
+	// Ephemeral is true if the claim ends with its Pod.
+	Ephemeral bool `json:"ephemeral,omitempty"`
 }
 
 // maxMetadata leaves room in a record for many claims.
@@ -121,7 +122,7 @@ func BackupOf(record Record, volume Volume) Backup {
 	}
 	spec := volume.Old.Spec
 	return Backup{
-		ID: volume.Backup, Claim: volume.Claim(), Time: record.Saved, Consistency: record.Consistency, Bytes: volume.Bytes, With: with,
+		ID: volume.Backup, Claim: volume.Claim(), Time: record.Saved, Consistency: record.Consistency, Bytes: volume.Bytes, Files: volume.Files, With: with,
 		Volume: volume.Old.Name, StorageClass: spec.StorageClassName, Capacity: spec.Capacity, AccessModes: spec.AccessModes, Metadata: volume.Metadata,
 	}
 }

@@ -102,6 +102,8 @@ type Result struct {
 	Backups  []string
 	// Saved is the time of a backup's data; zero for the start of the job.
 	Saved time.Time
+	// Files counts the files in each of the Backups, if the agent does.
+	Files []int64
 	// Figures are phrases for the summary of the task, such as "writes paused for 1.2s".
 	Figures []string
 	Warning string

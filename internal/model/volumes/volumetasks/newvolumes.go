@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // An application that starts before its restore gets a new volume, and soon fills that with an empty database. So a volume is judged by
-// its origin, and by its size only if a backup finds no file (docs/adr/0119-honest-restores.md). All lists are newest first.
+// its origin, and by its content only if a backup finds no file (docs/adr/0119-honest-restores.md). All lists are newest first.
 
 // AcceptAnnotation on a VolumeTask that makes a backup states, with the value true, that the present volumes of its claims are intended.
 const AcceptAnnotation = "storage.slipway.dev/accept-new-volume"
@@ -59,7 +61,7 @@ func (b Backup) isOf(volume volumes.Volume) bool {
 // wasEmptied stays true if the application writes again, and ends with a restore or with a backup that a user has accepted.
 func wasEmptied(list []Backup, volume volumes.Volume) bool {
 	at := slices.IndexFunc(list, func(b Backup) bool { return b.isOf(volume) })
-	return at >= 0 && list[at].Emptied && (!volume.Restored || volume.Switched.Before(list[at].Time))
+	return at >= 0 && list[at].Emptied && volume.RestoredAt.Before(list[at].Time)
 }
 
 // EarlierOf is LastGood for the notes of a Machine; zero unless the volume is new.
@@ -79,7 +81,7 @@ func BackupsOf(record Record, earlier []Backup, accepted bool) []Backup {
 		b := BackupOf(record, v)
 		last, _ := Default(earlier, volume.Claim)
 		_, isNew := LastGood(earlier, volume)
-		lacksFiles := wasEmptied(earlier, volume) || !isNew && b.IsEmpty() && !last.IsEmpty() && !last.Provisional
+		lacksFiles := wasEmptied(earlier, volume) || !isNew && ptr.Deref(b.Files, 1) == 0 && ptr.Deref(last.Files, 0) > 0 && !last.Provisional
 		b.Intended = accepted || volume.Restored || inherits(func(b Backup) bool { return b.Intended })
 		b.MayBeEmpty = accepted && lacksFiles || inherits(func(b Backup) bool { return b.MayBeEmpty })
 		b.Emptied = lacksFiles && !b.MayBeEmpty

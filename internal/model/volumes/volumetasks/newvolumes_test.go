@@ -19,8 +19,8 @@ type history struct {
 	list  []Backup
 	hours int
 	// restored is the name of a volume that has got a backup.
-	restored string
-	switched time.Time
+	restored   string
+	restoredAt time.Time
 	// empty applies to the claim data.
 	empty bool
 }
@@ -32,10 +32,12 @@ func (h *history) save(data, wal string, accepted bool) {
 		v := Volume{Backup: fmt.Sprint(pair[0], h.hours), Bytes: 40 << 20} // an empty database is not small
 		v.Old.Name, v.Old.Spec.ClaimRef = pair[1], &corev1.ObjectReference{Namespace: "shop", Name: pair[0]}
 		if pair[1] == h.restored {
-			v.Old.Annotations = map[string]string{volumes.RestoredAnnotation: "1", volumes.SwitchedAnnotation: h.switched.Format(time.RFC3339)}
+			v.Old.Annotations = map[string]string{
+				volumes.RestoredAnnotation: "1 " + h.restoredAt.Format(time.RFC3339), volumes.SwitchedAnnotation: "2100-01-01T00:00:00Z",
+			}
 		}
-		if h.empty && pair[0] == "data" {
-			v.Bytes = 4096
+		if v.Files = new(int64(900)); h.empty && pair[0] == "data" {
+			v.Files = new(int64(0))
 		}
 		record.Volumes = append(record.Volumes, v)
 	}
@@ -51,7 +53,7 @@ func (h *history) expect(t *testing.T, want string) {
 	t.Helper()
 	data, _ := Default(h.list, "shop/data")
 	wal, _ := Default(h.list, "shop/wal")
-	_, isNew := LastGood(h.list, volumes.Volume{Name: "second", Claim: "shop/data", Restored: h.restored == "second", Switched: h.switched})
+	_, isNew := LastGood(h.list, volumes.Volume{Name: "second", Claim: "shop/data", Restored: h.restored == "second", RestoredAt: h.restoredAt})
 	if got := fmt.Sprintf("%s %s of %d, new: %t", data.ID, wal.ID, len(h.list), isNew); got != want || IsDoubtful(h.list, data) {
 		t.Errorf("got %s, want %s; doubtful: %t", got, want, IsDoubtful(h.list, data))
 	}
@@ -97,7 +99,7 @@ func TestEmptiedVolumeDisplacesNoGoodBackup(t *testing.T) {
 		}
 		h.expect(t, "data2 wal2 of 8, new: true")
 		if decision == "restore" {
-			h.switched = h.list[0].Time.Add(time.Minute)
+			h.restoredAt = h.list[0].Time.Add(time.Minute)
 			h.expect(t, "data2 wal2 of 8, new: false")
 		}
 		for i := range 3 { // the decision outlasts its backup

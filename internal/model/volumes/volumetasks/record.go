@@ -140,6 +140,8 @@ type Volume struct {
 	// Backup is the ID that a backup has saved, and From the one that a restore reads.
 	Backup string `json:"backup,omitempty"`
 	From   string `json:"from,omitempty"`
+	// Files is the number in Backup; nil if it is unknown.
+	Files *int64 `json:"files,omitempty"`
 	// Emptied is set if a backup is provisional because this volume has lost its files.
 	Emptied volumes.Earlier `json:"emptied,omitzero"`
 	Metadata
