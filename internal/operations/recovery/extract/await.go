@@ -68,6 +68,11 @@ func (h health) lack(live *unstructured.Unstructured) string {
 }
 
 func (r *run) await(ctx context.Context, objects []*object, limit time.Duration) error {
+	for _, o := range objects {
+		if o.state == differs && !o.ours { // its present spec may have no address or condition
+			o.health = health{pods: o.health.pods, short: o.health.short}
+		}
+	}
 	pending := slices.DeleteFunc(objects, func(o *object) bool { return o.health == health{} })
 	if len(pending) == 0 {
 		return nil

@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
-	"github.com/slipway-project/slipway/internal/data/etcd/contents"
 	volumemodel "github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -25,7 +24,7 @@ import (
 
 // claim is the plan for the data of a PersistentVolumeClaim.
 type claim struct {
-	// name is NAMESPACE/NAME, and saved the volume that it had in the snapshot, which has no name if it had none.
+	// name is NAMESPACE/NAME, and saved the volume that it had in the snapshot, which has no name if it had none; see guessVolume.
 	name  string
 	saved *corev1.PersistentVolume
 	// At most one of these is the source of its data.
@@ -68,45 +67,33 @@ func (p *Plan) planClaims(ctx context.Context) error {
 	for i := range list.Items {
 		facts.volumes[list.Items[i].Name] = &list.Items[i]
 	}
-	var lacking []*object
 	for _, o := range objects {
 		if o.claim, err = p.readClaim(ctx, o); err != nil {
 			return err
 		}
-		if p.needsBackup(o, facts) {
-			lacking = append(lacking, o)
-		}
 	}
-	if len(lacking)+len(whole) == 0 {
-		return nil
-	}
+	// The store may be out of reach, which matters only if a claim lacks its data.
 	backups, _, err := recovery.VolumeBackups(ctx, p.Tasks.Client, p.Tasks.Cluster)
-	if err != nil && len(lacking) > 0 {
+	p.findNewer(whole, backups, facts)
+	lacking := p.findLacking(backups, facts)
+	isUnknown := func(o *object) bool { return o.state == missing && o.claim.saved.Name == "" }
+	if err != nil && (len(lacking) > 0 || slices.ContainsFunc(objects, isUnknown)) {
 		return err
 	} else if err != nil {
-		p.notes = append(p.notes, "Claims that are newer than the snapshot cannot be found: "+operations.ErrorText(err))
+		p.notes = append(p.notes, "Data that is newer than the snapshot cannot be found: "+operations.ErrorText(err))
 	}
-	p.findNewer(whole, backups, facts)
-	p.assignBackups(append(lacking, p.newer...), backups)
+	p.assignBackups(lacking, backups)
+	p.describeNewer()
 	return p.choosePlaces(ctx, lacking)
 }
 
-// findNewer finds the lost claims that the snapshot lacks. A later backup proves that a claim is newer; with only earlier ones, it was deleted.
-func (p *Plan) findNewer(whole []*object, backups []volumetasks.Backup, facts storageFacts) {
-	known := map[contents.Key]bool{}
-	for _, o := range slices.Concat(p.inStage(storage), p.leftOut) {
-		known[o.Key] = true
-	}
-	for _, b := range backups {
-		namespace, name, _ := strings.Cut(b.Claim, "/")
-		key := contents.Key{Resource: claims, Namespace: namespace, Name: name}
-		isLost := facts.bound[b.Claim] == "" || facts.states[b.Claim] == volumeops.NoVolume // an interrupted task may have created it
-		if b.Time.After(p.Time) && !known[key] && isLost && slices.ContainsFunc(whole, func(o *object) bool { return o.Name == namespace }) {
-			o := &object{kind: corev1.SchemeGroupVersion.WithKind(claimKind), state: missing, claim: &claim{name: b.Claim, saved: &corev1.PersistentVolume{}}}
-			o.Key, known[key], p.newer = key, true, append(p.newer, o)
-			p.notes = append(p.notes, b.Claim+" is newer than the snapshot, so only its data returns; apply the workloads that use it again")
+func (p *Plan) findLacking(backups []volumetasks.Backup, facts storageFacts) (lacking []*object) {
+	for _, o := range slices.Concat(p.inStage(storage), p.newer) {
+		if o.claim.guessVolume(backups, facts); p.needsBackup(o, facts) {
+			lacking = append(lacking, o)
 		}
 	}
+	return lacking
 }
 
 func (p *Plan) readClaim(ctx context.Context, o *object) (*claim, error) {
@@ -128,8 +115,8 @@ func (p *Plan) readClaim(ctx context.Context, o *object) (*claim, error) {
 // needsBackup prefers a volume that has outlived its claim, because its data is newer than any backup.
 func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 	c := o.claim
-	if c.saved.Name == "" { // it may have got its data after the snapshot
-		return o.state == missing || facts.states[c.name] == volumeops.NoVolume
+	if c.saved.Name == "" { // nothing shows that it has ever had data
+		return false
 	}
 	present := facts.volumes[facts.bound[c.name]]
 	switch state := facts.states[c.name]; {
@@ -204,7 +191,6 @@ func (p *Plan) assignBackups(lacking []*object, all []volumetasks.Backup) {
 func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 	c := o.claim
 	switch {
-	case c.saved.Name == "" && c.backup == nil: // nothing shows that it has ever had data
 	case c.successor != "" && c.backup == nil:
 		c.shortfall = fmt.Errorf("%s has a new volume, and its earlier data has no backup", o)
 	case c.successor != "" && !p.Overwrite:
@@ -233,7 +219,7 @@ func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 }
 
 func (p *Plan) selectsClaim(name string) bool {
-	return slices.ContainsFunc(slices.Concat(p.objects, p.newer), func(o *object) bool { return o.claim != nil && o.claim.name == name })
+	return slices.ContainsFunc(p.withNewer(), func(o *object) bool { return o.claim != nil && o.claim.name == name })
 }
 
 // choosePlaces returns each volume to its Node if that can take Pods. A restore chooses by the Pods of a claim, which do not exist yet.

@@ -4,7 +4,10 @@ package extract
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -42,10 +45,14 @@ func TestSourceOfData(t *testing.T) {
 		"its volume was restored before":          {backups: both[:1], want: "create, with backup new3"},
 		"no backup":                               {want: "create EMPTY"},
 		"pending in the snapshot":                 {unbound: true, backups: both[:1], want: "create, with backup new3"},
-		"never used":                              {unbound: true},
-		"pending, and in use since":               {unbound: true, state: volumeops.HasData, present: volume("new", nil), backups: both, overwrite: true},
-		"an interrupted task":                     {state: volumeops.NoVolume, backups: both, want: "fill with backup saved2"},
-		"its own data is never replaced":          {state: volumeops.HasData, present: volume("saved", nil), backups: both, overwrite: true},
+		"pending, and created again since": {
+			unbound: true, state: volumeops.HasData, present: volume("new", nil), backups: both[1:], overwrite: true, want: "OVERWRITE its data with backup saved2",
+		},
+		"pending, and retained since":    {unbound: true, retained: retained, backups: both[1:], want: "with its retained volume saved"},
+		"never used":                     {unbound: true},
+		"pending, and in use since":      {unbound: true, state: volumeops.HasData, present: volume("new", nil), backups: both, overwrite: true},
+		"an interrupted task":            {state: volumeops.NoVolume, backups: both, want: "fill with backup saved2"},
+		"its own data is never replaced": {state: volumeops.HasData, present: volume("saved", nil), backups: both, overwrite: true},
 		"restored data is not replaced again": {
 			state: volumeops.HasData, present: volume("new", map[string]string{volumemodel.RestoredAnnotation: "a"}), backups: both, overwrite: true,
 		},
@@ -75,7 +82,8 @@ func TestSourceOfData(t *testing.T) {
 			p.Overwrite = c.overwrite
 			facts := storageFacts{states: map[string]volumeops.State{"shop/data": c.state}, bound: map[string]string{"shop/data": "present"},
 				volumes: map[string]*corev1.PersistentVolume{"present": c.present, "saved": c.retained}}
-			if p.needsBackup(o, facts) {
+			maps.DeleteFunc(facts.volumes, func(_ string, v *corev1.PersistentVolume) bool { return v == nil })
+			if o.claim.guessVolume(c.backups, facts); p.needsBackup(o, facts) {
 				p.assignBackups([]*object{o}, c.backups)
 			}
 			got := o.claim.action
@@ -97,15 +105,25 @@ func TestClaimThatIsNewerThanTheSnapshotReturns(t *testing.T) {
 	p := &Plan{Found: &Found{Snapshot: &contents.Snapshot{}}, Target: targetOf(t, nil)}
 	p.Time = time.Unix(1000, 0)
 	var backups []volumetasks.Backup
-	for i, name := range []string{"shop/deleted", "shop/young", "shop/young", "shop/running", "other/young"} {
-		backups = slices.Insert(backups, 0, volumetasks.Backup{ID: fmt.Sprint("b", i), Claim: name, Volume: "a", Time: time.Unix(int64(1+i)*900, 0)})
+	for i, name := range []string{"shop/deleted", "shop/young", "shop/young", "shop/running", "other/young", "shop/scratch", "shop/again", "shop/kept"} {
+		b := volumetasks.Backup{ID: fmt.Sprint("b", i), Claim: name, Volume: path.Base(name), Time: time.Unix(int64(1+i)*900, 0)}
+		b.Ephemeral = name == "shop/scratch"
+		backups = slices.Insert(backups, 0, b)
 	}
 	namespace := &object{}
+	facts := storageFacts{bound: map[string]string{"shop/running": "running", "shop/again": "new"}, volumes: map[string]*corev1.PersistentVolume{}}
 	namespace.Name = "shop"
-	p.findNewer([]*object{namespace}, backups, storageFacts{bound: map[string]string{"shop/running": "a"}})
-	p.assignBackups(p.newer, backups)
+	for _, name := range []string{"running", "new", "kept"} {
+		facts.volumes[name] = &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	}
+	facts.volumes["kept"].Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
+	facts.states = map[string]volumeops.State{"shop/running": volumeops.HasData, "shop/again": volumeops.HasData}
+	p.findNewer([]*object{namespace}, backups, facts)
+	p.assignBackups(p.findLacking(backups, facts), backups)
+	p.describeNewer()
 	expectParts(t, printed(p), "shop/persistentvolumeclaim/young | missing | create, with backup b2", "shop/young is newer than the snapshot")
-	if !p.HasWork() || len(p.Rows()) != 2 || len(p.transfers) != 1 || len(p.transfers[0].groups) != 1 || p.transfers[0].options.Overwrite {
+	expectParts(t, errors.Join(p.Shortfalls()...), "again has a new volume", "on the retained volume kept")
+	if !p.HasWork() || len(p.Rows()) != 4 || len(p.transfers) != 1 || len(p.transfers[0].groups) != 1 || p.transfers[0].options.Overwrite {
 		t.Errorf("the plan is\n%s\nwith the transfers %+v", printed(p), p.transfers)
 	}
 }

@@ -262,6 +262,8 @@ func testOverwrite(t *testing.T, source Source, to server) {
 	expectParts(t, printed(whole), "shop/configmap/settings | differs | keep", "Without --overwrite")
 	expectParts(t, errors.Join(single.Shortfalls()...), "replace it with --overwrite")
 
+	must(t, to.Patch(t.Context(), to.get(t, "v1", "Secret", "shop", "db"), client.RawPatch(types.MergePatchType, []byte(`{"metadata": {"labels": {"a": "b"}}}`))))
+	must(t, planOf(t, source, target, "shop").Shortfalls()...)
 	must(t, to.Patch(t.Context(), to.get(t, "v1", "Secret", "shop", "db"), client.RawPatch(types.MergePatchType, []byte(`{"data": {"password": "bmV3"}}`))))
 	expectParts(t, errors.Join(planOf(t, source, target, "shop").Shortfalls()...), "shop/secret/db exists with other content")
 

@@ -43,6 +43,8 @@ type object struct {
 
 	// The plan sets the other fields.
 	state state
+	// otherSecret is true for a Secret with other data. A new password does not fit the earlier rows.
+	otherSecret bool
 	// ours is true once a run of the command has written it, until one has finished it.
 	ours  bool
 	claim *claim

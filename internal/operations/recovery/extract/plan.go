@@ -121,6 +121,7 @@ func (p *Plan) compare(ctx context.Context, o *object) error {
 		return err
 	}
 	o.state, o.ours = differs, isUnfinished(live)
+	o.otherSecret = o.Resource == "secrets" && !equality.Semantic.DeepEqual(manifestOf(saved).Object["data"], manifestOf(live).Object["data"])
 	// The spec of a claim or a volume cannot change, and their data has a plan of its own.
 	if o.implied || o.Resource == claims || o.Resource == volumes || p.isSame(ctx, saved, live) {
 		o.state = same
@@ -144,13 +145,13 @@ func (p *Plan) writes(o *object) bool {
 
 // HasWork is also true if an interrupted run has left some.
 func (p *Plan) HasWork() bool {
-	return len(p.newer) > 0 || slices.ContainsFunc(p.objects, func(o *object) bool { return p.writes(o) || o.ours })
+	return p.newerRestores() > 0 || slices.ContainsFunc(p.objects, func(o *object) bool { return p.writes(o) || o.ours })
 }
 
 // Rows returns a table of the objects in their order.
 func (p *Plan) Rows() [][]string {
 	rows := [][]string{{"OBJECT", "NOW", "ACTION"}}
-	for _, o := range slices.Concat(p.objects, p.newer) {
+	for _, o := range p.withNewer() {
 		action := "keep"
 		switch {
 		case o.implied && o.state == same:
@@ -199,13 +200,13 @@ func (p *Plan) Notes() (notes []string) {
 // Shortfalls names the selected objects and data that do not return.
 func (p *Plan) Shortfalls() (problems []error) {
 	kinds := map[string]bool{}
-	for _, o := range p.objects {
+	for _, o := range p.withNewer() {
 		switch {
 		case o.state == unserved && !kinds[o.Resource]:
 			kinds[o.Resource] = true
 			problems = append(problems, fmt.Errorf("the cluster does not serve %s of %s, such as %s. If its CRD is gone, add the argument %s",
 				o.kind.Kind, o.kind.GroupVersion(), o, shell.Quote("customresourcedefinition/"+o.Resource)))
-		case o.state == differs && (o.named || o.Resource == "secrets") && !p.Overwrite: // a new password does not fit the earlier data
+		case o.state == differs && (o.named || o.otherSecret) && !p.Overwrite:
 			problems = append(problems, fmt.Errorf("%s exists with other content; replace it with --overwrite, or see the snapshot's with -o yaml", o))
 		case o.claim != nil && o.claim.shortfall != nil:
 			problems = append(problems, o.claim.shortfall)
@@ -216,7 +217,7 @@ func (p *Plan) Shortfalls() (problems []error) {
 
 // Question asks for the consent to the plan.
 func (p *Plan) Question() string {
-	count := len(p.newer) + len(p.where(func(o *object) bool { return p.writes(o) || o.ours }))
+	count := p.newerRestores() + len(p.where(func(o *object) bool { return p.writes(o) || o.ours }))
 	question := "Restore " + phrase.Plural(count, "object") + " in Cluster " + p.Tasks.Cluster.Name
 	if slices.ContainsFunc(p.transfers, func(t transfer) bool { return t.options.Overwrite }) {
 		question += ", and give up the present data of the claims with OVERWRITE"

@@ -74,7 +74,7 @@ func (p *Plan) Restore(ctx context.Context, wait time.Duration, progress Progres
 
 func (r *run) runStage(ctx context.Context, current stage) error {
 	objects := slices.DeleteFunc(r.inStage(current), func(o *object) bool { return !r.writes(o) })
-	if len(objects) == 0 && (current != storage || len(r.newer) == 0) {
+	if len(objects) == 0 && (current != storage || r.newerRestores() == 0) {
 		return nil
 	}
 	phase := "Restoring Secrets and settings"
