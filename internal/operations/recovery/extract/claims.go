@@ -89,7 +89,8 @@ func (p *Plan) planClaims(ctx context.Context) error {
 
 func (p *Plan) findLacking(backups []volumetasks.Backup, facts storageFacts) (lacking []*object) {
 	for _, o := range slices.Concat(p.inStage(storage), p.newer) {
-		if o.claim.guessVolume(backups, facts); p.needsBackup(o, facts) {
+		o.claim.guessVolume(backups, facts)
+		if p.needsBackup(o, facts) {
 			lacking = append(lacking, o)
 		}
 	}

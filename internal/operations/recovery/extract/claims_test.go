@@ -83,7 +83,8 @@ func TestSourceOfData(t *testing.T) {
 			facts := storageFacts{states: map[string]volumeops.State{"shop/data": c.state}, bound: map[string]string{"shop/data": "present"},
 				volumes: map[string]*corev1.PersistentVolume{"present": c.present, "saved": c.retained}}
 			maps.DeleteFunc(facts.volumes, func(_ string, v *corev1.PersistentVolume) bool { return v == nil })
-			if o.claim.guessVolume(c.backups, facts); p.needsBackup(o, facts) {
+			o.claim.guessVolume(c.backups, facts)
+			if p.needsBackup(o, facts) {
 				p.assignBackups([]*object{o}, c.backups)
 			}
 			got := o.claim.action
