@@ -149,6 +149,7 @@ func (t *tool) printRestoration(plan *move.Restoration, output format, p *progre
 
 func (t *tool) compareRestoredParts(ctx context.Context, m *managementCluster, target targetFlags, plan *move.Restoration, p *progress) error {
 	if len(plan.Paused) == 0 {
+		p.println("The controllers notice that within a minute.")
 		return nil
 	}
 	differences, err := backupcheck.Imported(ctx, t.newPlanner(m, planFlags{}), m.containerEngine(target), plan.Report())
