@@ -172,7 +172,7 @@ func (u *partsTest) testLostObjects() {
 	u.expect(0, "restore whole.age --key key --cluster demo --yes", "keep", "MachineDeployment default/demo-workers", "Nothing to restore")
 	u.Log(u.expect(0, "restore whole.age --key key --cluster demo --overwrite --yes", "Restored 1 object.", "will stay paused"))
 	u.expect(0, "rollout resume cluster/demo")
-	u.ask("delete " + strings.Join(replaced, " "))
+	u.ask("delete --ignore-not-found " + strings.Join(replaced, " ")) // the restored number of replicas removes one too
 	u.expect(0, "restore whole.age --key key --cluster demo --yes", "Nothing to restore")
 	saved := u.read("whole.age")
 	at := slices.IndexFunc(saved.Objects, func(o *unstructured.Unstructured) bool {
