@@ -28,14 +28,16 @@ type Acquisition struct {
 	client       *releases.Client
 	packaged     packagedFolder
 
-	tools       *gobuild.Toolchain // set by toolchain
-	unavailable map[string]error   // release files that the probe did not find, by URL
-	settled     map[string]string  // records of the parts that this build has obtained, or keeps although they are outdated, by path
-	compiles    bool               // a notice says that releases are unavailable
+	tools       *gobuild.Toolchain         // set by toolchain
+	unavailable map[string]error           // release files that the probe did not find, by URL
+	settled     map[string]string          // records of the parts that this build has obtained, or keeps although they are outdated, by path
+	inMirror    map[string]officialRelease // earlier releases that the mirror has in place of the best ones, by part
+	compiles    bool                       // a notice says that releases are unavailable
 }
 
 func NewAcquisition(o buildenv.Options) (*Acquisition, error) {
-	a := &Acquisition{Options: o, Architecture: runtime.GOARCH, settled: map[string]string{}, unavailable: map[string]error{}}
+	a := &Acquisition{Options: o, Architecture: runtime.GOARCH, settled: map[string]string{}, unavailable: map[string]error{},
+		inMirror: map[string]officialRelease{}}
 	var err error
 	if a.from, err = o.Origin(); err != nil {
 		return nil, err
@@ -121,8 +123,9 @@ func (a *Acquisition) fits(p Part, record Record) (bool, error) {
 		return false, nil
 	}
 	official, released := a.official(p)
-	// Later patch releases fit, because another slipway or the user's own checksums can have selected them.
+	// Other patch releases fit, because another slipway or the user's own checksums can have selected them.
 	version := record.Version == p.Version || (released && record.Version == official.version) ||
+		(a.from == "" && slices.Contains(a.releasedVersions(p), record.Version) && !p.hasDefect(record.Version)) ||
 		(!p.exact && p.Version != "" && catalog.IsLaterPatch(p.Version, record.Version))
 	if record.Origin == fromRelease {
 		if !version || (a.from == buildenv.FromSource && a.canCompile(p)) {
@@ -140,48 +143,6 @@ func (a *Acquisition) fits(p Part, record Record) (bool, error) {
 	}
 	inputs, err := p.Inputs()
 	return err == nil && record.Inputs == inputs, err
-}
-
-// releaseFile returns the release file of a part.
-func (a *Acquisition) releaseFile(p Part, version string) releases.File {
-	file := releases.Release(p.project, version, a.Architecture)
-	if p.project == releases.KubernetesServer && a.Options.Checksum != "" {
-		file.Checksum = a.Options.Checksum
-	}
-	return file
-}
-
-// officialRelease is a release file with programs of a part.
-type officialRelease struct {
-	version string
-	file    releases.File
-}
-
-// official returns the release file for a part: that of its version or, if its checksum is not known and
-// patch releases fit, the newest known one of the same minor version, or else its minimum.
-func (a *Acquisition) official(p Part) (officialRelease, bool) {
-	if p.project == "" {
-		return officialRelease{}, false
-	}
-	version := p.Version
-	if !p.exact {
-		known := slices.DeleteFunc(a.client.Versions(p.project, a.Architecture), p.isTooOld)
-		if !slices.Contains(known, version) {
-			i := slices.IndexFunc(known, func(other string) bool { return catalog.MinorOf(other) == catalog.MinorOf(version) })
-			if i < 0 && p.anyRelease && len(known) > 0 {
-				i = 0 // the newest
-			}
-			if i >= 0 {
-				version = known[i]
-			} else {
-				version = p.minimum
-				if version == "" {
-					return officialRelease{}, false
-				}
-			}
-		}
-	}
-	return officialRelease{version, a.releaseFile(p, version)}, true
 }
 
 // Hash adds the content of sets to a hash. complete is false if a part is missing.

@@ -28,8 +28,13 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 		if missing[i], err = a.Missing(set); err != nil {
 			return err
 		}
-		for j, p := range missing[i] {
-			missing[i][j] = a.mirrored(ctx, p)
+		for _, p := range missing[i] {
+			a.chooseInMirror(ctx, p)
+		}
+		if len(a.inMirror) > 0 { // the cache may have that release already
+			if missing[i], err = a.Missing(set); err != nil {
+				return err
+			}
 		}
 	}
 	all := slices.Concat(missing...)
@@ -62,25 +67,6 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 		return err
 	}
 	return a.Confirm(ctx, sets...)
-}
-
-// mirrored returns a part with the variant of its release that the mirror has.
-func (a *Acquisition) mirrored(ctx context.Context, p Part) Part {
-	if p.formerProject == "" || a.client.Mirror == "" || a.from == buildenv.FromSource {
-		return p
-	}
-	available := func(p Part) bool {
-		official, released := a.official(p)
-		return released && (a.client.Downloaded(official.file) || a.client.Probe(ctx, official.file) == nil)
-	}
-	former := p
-	former.project = p.formerProject
-	if available(p) || !available(former) {
-		return p
-	}
-	wanted, _ := a.official(p)
-	a.Options.Noticef("Nodes get %s. For older hosts, add %s to the mirror, and build with --from release.", former.project, wanted.file.URL)
-	return former
 }
 
 // probe checks in a few seconds which of the needed release files can be downloaded.

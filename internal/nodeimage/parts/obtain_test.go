@@ -3,7 +3,6 @@
 package parts
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -297,21 +296,38 @@ func TestEarlierCacheGetsTheToolsOfEtcd(t *testing.T) {
 	buildtest.Succeed(t, err)
 }
 
-func TestManualListsReleasesThatDifferFromSources(t *testing.T) {
+func TestDownloadsAreTheTestedVersions(t *testing.T) {
 	t.Setenv(releases.ChecksumsEnvironment, "")
-	page, pageErr := os.ReadFile("../../../docs/guides/proxies.md")
 	set, setErr := RuntimeSet("..")
 	all, err := catalog.ReleasesIn("..")
-	buildtest.Succeed(t, pageErr, setErr, err)
+	buildtest.Succeed(t, setErr, err)
 	for _, r := range all {
 		set.Parts = append(set.Parts, etcdPart(r))
 	}
 	a := newTestAcquisition(t, buildenv.Options{CacheDir: t.TempDir()})
 	for _, p := range set.Parts {
-		official, released := a.official(p)
-		line := fmt.Sprintf("| %s | %s | %s |", p.Name, p.Version, official.version)
-		if released && official.version != p.Version && !bytes.Contains(page, []byte(line)) {
-			t.Errorf("pin the checksums of %s, or add this to docs/guides/proxies.md: %s", p, line)
+		for _, a.Architecture = range []string{"amd64", "arm64"} {
+			if official, released := a.official(p); released && official.version != p.Version {
+				t.Errorf("%s is downloaded as %s for %s; pin its checksums", p, official.version, a.Architecture)
+			}
+		}
+	}
+}
+
+func TestReleaseWithADefectComesOnlyFromAnOldMirror(t *testing.T) {
+	buildtest.NoGo(t)
+	t.Setenv(buildenv.FromEnvironment, "")
+	set, cache := Set{Name: "runtime", Parts: []Part{containerdPart("..", "v2.4.3")}}, t.TempDir()
+	files := map[releases.File]map[string]string{}
+	for _, version := range []string{"v2.4.2", "v2.4.2", "v2.4.3"} {
+		files[releases.Release(releases.ContainerdRuntime, version, runtime.GOARCH)] = archivedIn("bin/", ContainerdPrograms...)
+		buildtest.StartMirror(t, files)
+		var notice string
+		a := newTestAcquisition(t, buildenv.Options{CacheDir: cache, Notice: func(text string) { notice += text }})
+		buildtest.Succeed(t, a.Ensure(t.Context(), set))
+		record, err := a.Record(set, "containerd")
+		if err != nil || record.Version != version || strings.Contains(notice, "denies signals") != (version == "v2.4.2") {
+			t.Errorf("with %s in the mirror: %+v, %v, notice %q", version, record, err, notice)
 		}
 	}
 }

@@ -29,6 +29,8 @@ type Part struct {
 	releaseOnly bool
 	// anyRelease is true if all official releases fit, not only releases of the same minor version.
 	anyRelease bool
+	// defect keeps earlier releases from standing in for Version, unless a mirror has nothing else.
+	defect defect
 	// Substitute is the program in the images' Debian packages that serves if the part cannot be obtained.
 	Substitute string
 
@@ -164,6 +166,7 @@ func containerdPart(source, version string) Part {
 			},
 		}},
 		project: releases.ContainerdRuntime, formerProject: releases.ContainerdWithGlibc,
+		defect: defect{"v2.4.3", "denies signals between the processes of a container on Ubuntu 26.04, so that databases hang"},
 		archived: func(string, string) map[string]string {
 			return archivedIn("bin/", ContainerdPrograms...)
 		},
@@ -212,6 +215,7 @@ func runcPart(source, version string) Part {
 		Programs: []gobuild.Program{{Output: "runc", Packages: []string{catalog.RuncModule},
 			Tags: "seccomp urfave_cli_no_template godbus_no_tcp netgo osusergo", C: true}},
 		project:  releases.RuncRuntime,
+		defect:   defect{"v1.6.0", "lacks the fix of CVE-2026-135844"},
 		archived: func(_, arch string) map[string]string { return map[string]string{"runc." + arch: "runc"} },
 	}.CompiledFrom(filepath.Join(source, "runtime", "runc"))
 }

@@ -75,6 +75,11 @@ func TestOfficialChecksumNeverComesFromTheMirror(t *testing.T) {
 		t.Errorf("got requests %q, want %q", official.requests, want)
 	}
 
+	t.Setenv(releases.ChecksumsEnvironment, filepath.Join(client.Dir, "checksums.txt"))
+	if elsewhere, err := releases.FromEnvironment(t.TempDir()); err != nil || elsewhere.Checksum(f) != "sha512:"+sha512Of(t, s.mirror.Path(f)) {
+		t.Errorf("the list beside the downloads lacks the checksum: %v", err)
+	}
+
 	// Without the official host, the checksum that was read before is still known, but another is not.
 	s.handler.SetFaults(mirrortest.Faults{Only: ".sha512", Status: 403})
 	if _, err := client.Fetch(t.Context(), f); err != nil {
@@ -127,6 +132,8 @@ func TestPublishedChecksums(t *testing.T) {
 		{etcd, list, others + right + "  etcd-v3.9.0-linux-amd64.tar.gz\n", true},
 		{etcd, list, others + right + " *./etcd-v3.9.0-linux-amd64.tar.gz\r\n", true},
 		{etcd, list, others, false},
+		{releases.Release(releases.ContainerdRuntime, "v2.9.0", "amd64"), "/v2.9.0/containerd-static-2.9.0-linux-amd64.tar.gz.sha256sum",
+			right + "  containerd-static-2.9.0-linux-amd64.tar.gz\n", true},
 		{dns, single, right + "  coredns_1.20.0_linux_amd64.tgz\n", true},
 		{dns, single, wrong, false},
 		{dns, single, "", false},

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package parts
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+)
+
+// officialRelease is a release file with programs of a part.
+type officialRelease struct {
+	version string
+	file    releases.File
+}
+
+// defect is a known fault of all releases before the one that fixes it.
+type defect struct{ fixedIn, effect string }
+
+func (p Part) hasDefect(version string) bool {
+	return p.defect.fixedIn != "" && version != p.Version && catalog.CompareVersions(version, p.defect.fixedIn) < 0
+}
+
+// releaseFile returns the release file of a part.
+func (a *Acquisition) releaseFile(p Part, version string) releases.File {
+	file := releases.Release(p.project, version, a.Architecture)
+	if p.project == releases.KubernetesServer && a.Options.Checksum != "" {
+		file.Checksum = a.Options.Checksum
+	}
+	return file
+}
+
+// official returns the release file for a part: the one that its mirror has, or else the first that fits.
+func (a *Acquisition) official(p Part) (officialRelease, bool) {
+	if chosen, found := a.inMirror[p.String()]; found {
+		return chosen, true
+	}
+	versions := a.releasedVersions(p)
+	if len(versions) == 0 {
+		return officialRelease{}, false
+	}
+	return officialRelease{versions[0], a.releaseFile(p, versions[0])}, true
+}
+
+// releasedVersions returns the releases that fit a part, the best first: its own version, and then other patch releases with a known checksum.
+// A release whose checksum has to be read from its official host precedes only those with a defect.
+func (a *Acquisition) releasedVersions(p Part) []string {
+	switch {
+	case p.project == "":
+		return nil
+	case p.exact:
+		return []string{p.Version}
+	}
+	var own, patches, others, defective []string
+	for _, version := range slices.DeleteFunc(a.client.Versions(p.project, a.Architecture), p.isTooOld) {
+		switch isPatch := catalog.MinorOf(version) == catalog.MinorOf(p.Version); {
+		case version == p.Version:
+			own = append(own, version)
+		case !isPatch && !p.anyRelease:
+		case p.hasDefect(version):
+			defective = append(defective, version)
+		case isPatch:
+			patches = append(patches, version)
+		default:
+			others = append(others, version)
+		}
+	}
+	sound := slices.Concat(own, patches, others)
+	if len(sound) == 0 && (p.minimum != "" || len(defective) > 0) {
+		sound = []string{cmp.Or(p.minimum, p.Version)}
+	}
+	return append(sound, defective...)
+}
+
+// chooseInMirror selects the best release of a part that the mirror has, because it may have been filled for an earlier version of slipway.
+func (a *Acquisition) chooseInMirror(ctx context.Context, p Part) {
+	wanted, released := a.official(p)
+	if !released || a.client.Mirror == "" || a.from == buildenv.FromSource && a.canCompile(p) {
+		return
+	}
+	former := p
+	former.project = p.formerProject
+	var candidates []officialRelease
+	for _, variant := range []Part{p, former} {
+		for _, version := range a.releasedVersions(variant) {
+			candidates = append(candidates, officialRelease{version, a.releaseFile(variant, version)})
+		}
+	}
+	if len(candidates) == 1 {
+		return
+	}
+	at := slices.IndexFunc(candidates, func(one officialRelease) bool {
+		return a.client.Downloaded(one.file) || a.client.Probe(ctx, one.file) == nil
+	})
+	if at < 0 || candidates[at] == wanted {
+		return
+	}
+	chosen := candidates[at]
+	a.inMirror[p.String()] = chosen
+	if chosen.file != a.releaseFile(p, chosen.version) {
+		a.Options.Noticef("Nodes get %s. For older hosts, add %s to the mirror, and build with --from release.", p.formerProject, wanted.file.URL)
+	}
+	if p.hasDefect(chosen.version) {
+		advice := ""
+		if a.client.Checksum(wanted.file) == "" {
+			advice = ", and its official checksum to the file in " + releases.ChecksumsEnvironment
+		}
+		a.Options.Noticef("Nodes get %s from the mirror, which %s. Add %s to the mirror%s, or build with --from source.",
+			Part{Name: p.Name, Version: chosen.version}, p.defect.effect, wanted.file.URL, advice)
+	}
+}
