@@ -58,6 +58,15 @@ LimitCORE=infinity
 TasksMax=infinity
 %s` + unitEnd
 
+const (
+	resolvedFile = "/run/systemd/resolve/resolv.conf"
+	// resolverDropIn sorts before the user's drop-ins.
+	resolverDropIn = "/etc/kubernetes/kubelet.conf.d/00-slipway-resolver.conf"
+	// chooseResolver keeps Pods starting on a host without systemd-resolved. Some releases of kubeadm give the file of the first node to all others.
+	chooseResolver = `rm -f ` + resolverDropIn + `; [ -e ` + resolvedFile + ` ] || ! grep -qx "resolvConf: ` + resolvedFile + `" /var/lib/kubelet/config.yaml || ` +
+		`{ echo "apiVersion: kubelet.config.k8s.io/v1beta1"; echo "kind: KubeletConfiguration"; echo "resolvConf: /etc/resolv.conf"; } > ` + resolverDropIn
+)
+
 const kubeletService = `[Unit]
 Description=kubelet: the Kubernetes node agent
 After=containerd.service network-online.target
@@ -67,6 +76,7 @@ StartLimitIntervalSec=0
 ConditionPathExists=/var/lib/kubelet/config.yaml
 
 [Service]
+ExecStartPre=-/bin/sh -c '` + chooseResolver + `'
 ExecStart=` + binFolder + `/kubelet
 Environment=PATH=` + kubeletPath + `
 RestartSec=1

@@ -5,6 +5,7 @@ package jobs
 import (
 	"archive/tar"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -40,4 +41,27 @@ func TestUpdateBringsToolsAndConfiguration(t *testing.T) {
 	h.write(map[string]string{toolsFolder + "/containerd/nft": ""})
 	h.must(h.Clean())
 	h.expectState(before, "clean after an update")
+}
+
+func TestKubeletGetsAResolverThatExists(t *testing.T) {
+	const shared = "kind: KubeletConfiguration\nresolvConf: " + resolvedFile + "\n"
+	for name, c := range map[string]struct {
+		files    map[string]string
+		replaced bool
+	}{
+		"file of the first node":     {map[string]string{"/var/lib/kubelet/config.yaml": shared}, true},
+		"resolved installed since":   {map[string]string{"/var/lib/kubelet/config.yaml": shared, resolvedFile: "", resolverDropIn: "old"}, false},
+		"the user's own file is set": {map[string]string{"/var/lib/kubelet/config.yaml": "resolvConf: /etc/pods.conf\n"}, false},
+	} {
+		h := newTestHost(t)
+		h.write(c.files)
+		h.write(map[string]string{"/etc/kubernetes/kubelet.conf.d/10-slipway.conf": ""})
+		script := strings.NewReplacer(" /etc/k", " ./etc/k", " /var/", " ./var/", "-e /run/", "-e ./run/").Replace(chooseResolver)
+		run := exec.CommandContext(t.Context(), "sh", "-c", script)
+		run.Dir = h.tree.Root
+		h.must(run.Run())
+		if got := h.tree.Text(resolverDropIn); strings.HasSuffix(got, "\nresolvConf: /etc/resolv.conf\n") != c.replaced || !c.replaced && got != "" {
+			t.Errorf("%s: the drop-in has %q", name, got)
+		}
+	}
 }
