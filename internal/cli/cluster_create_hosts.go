@@ -8,6 +8,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	addonops "github.com/slipway-project/slipway/internal/operations/addons"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -55,6 +56,9 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 			return withHint(err, "Nothing was written to the management cluster")
 		}
 		t.noteEndpoint(layout.Infrastructure)
+		for _, warning := range hosts.CloudWarnings(cluster, layout.Infrastructure, all) {
+			m.warn(warning)
+		}
 		if warning := creation.OpenPortsWarning(ctx, m.client, cluster); warning != "" {
 			m.warn(warning)
 		}

@@ -30,9 +30,10 @@ func (s *Simulator) clusterWarnings(runs []DryRunResult) []string {
 		if simulated == nil || !fromUnstructured(simulated, after) || run.Before != nil && !fromUnstructured(run.Before, before) {
 			continue
 		}
-		if run.Before == nil && s.hasEndpointOfOneHost(after) {
-			warnings.add(after, hosts.FixedControlPlane+". An endpoint never changes, so give it one now if it may need more control planes; "+
-				"see docs/guides/hosts.md.")
+		if run.Before == nil {
+			for _, text := range s.newHostClusterWarnings(after) {
+				warnings.add(after, text)
+			}
 		}
 		if problem := s.endpointProblem(after); problem != "" {
 			warnings.add(after, "it gets no machine for now: "+problem+".")
@@ -47,13 +48,21 @@ func (s *Simulator) clusterWarnings(runs []DryRunResult) []string {
 	return warnings.lines()
 }
 
-func (s *Simulator) hasEndpointOfOneHost(cluster *clusterv1.Cluster) bool {
+// newHostClusterWarnings returns the warnings for a new Cluster on hosts.
+func (s *Simulator) newHostClusterWarnings(cluster *clusterv1.Cluster) (warnings []string) {
 	ref, infrastructure := cluster.Spec.InfrastructureRef, &hostsv1.HostCluster{}
 	if ref.Kind != hostsv1.HostClusterKind {
-		return false
+		return nil
 	}
 	object := s.Store.Find(schema.GroupKind{Group: ref.APIGroup, Kind: ref.Kind}, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
-	return object != nil && fromUnstructured(object, infrastructure) && infrastructure.Spec.EndpointType == hostsv1.EndpointHost
+	if object == nil || !fromUnstructured(object, infrastructure) {
+		return nil
+	}
+	if infrastructure.Spec.EndpointType == hostsv1.EndpointHost {
+		warnings = append(warnings, hosts.FixedControlPlane+". An endpoint never changes, so give it one now if it may need more control planes; "+
+			"see docs/guides/hosts.md.")
+	}
+	return append(warnings, hosts.CloudWarnings(cluster, infrastructure.Spec, s.hostsIn(cluster.Namespace))...)
 }
 
 // endpointProblem is empty unless the HostCluster of a Cluster is blocked by its endpoint.

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 const clusterOnHosts = `
@@ -86,4 +88,29 @@ func TestForecastHandsOutRealHosts(t *testing.T) {
 	source.addHosts(t, 4)
 	expect("rollout with a spare", "", 3, controlPlane("v1.36.0", "v1.37.0"))
 	expect("scale-up", noHost, 1, controlPlane("replicas: 3", "replicas: 5"))
+}
+
+func TestPlanWarnsOfAddressesInACloud(t *testing.T) {
+	const settings = `{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {namespace: default, name: all},
+  spec: {clusterSelector: {}, addons: [load-balancer], loadBalancer: {addresses: [192.0.2.200-192.0.2.220]}}}`
+	for _, cloud := range []string{"", "Azure"} {
+		source := newSimulator(t)
+		source.addHosts(t, 1, 2, 3)
+		source.Store.MustModify(source.Store.Find(hosts.HostKind.GroupKind(), types.NamespacedName{Namespace: "default", Name: "h2"}), "status",
+			func(content map[string]any) {
+				_ = unstructured.SetNestedField(content, cloud, "status", "system", "cloud")
+			})
+		question := forecastOptions(t, source, workloadConnections{source}, append(strings.Split(clusterOnHosts, "---"), settings)...)
+		question.Controllers = settingsControllers()
+		forecast, err := RunForecast(t.Context(), question)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := forecast.Text()
+		for _, want := range []string{"Host h2 runs on Azure", `"endpointType: Name"`, "nodeAddresses: true"} {
+			if strings.Contains(text, want) != (cloud != "") {
+				t.Errorf("with the cloud %q, %s is wrong in:\n%s", cloud, want, text)
+			}
+		}
+	}
 }

@@ -233,6 +233,10 @@ type HostSystem struct {
 	// +optional
 	Container bool `json:"container,omitempty"`
 
+	// cloud is the cloud that the firmware names, such as Amazon EC2, if Slipway knows it.
+	// +optional
+	Cloud string `json:"cloud,omitempty"`
+
 	// firewall is ufw or firewalld, if one of them is active.
 	// +optional
 	Firewall string `json:"firewall,omitempty"`

@@ -216,7 +216,10 @@ func (f *findings) checkKernel(facts Facts) {
 		f.fail(hostsv1.CheckKernel, "the kubelet needs cgroup controllers that are off: "+strings.Join(missing, ", "),
 			"remove cgroup_disable from the kernel's command line and reboot; on a Raspberry Pi, append cgroup_enable=memory to /boot/firmware/cmdline.txt")
 	}
-	const install = "install kmod and the modules of the running kernel (kernel-modules-extra in the Red Hat family), and allow them in /etc/modprobe.d"
+	// Without a version, a package manager installs the modules of its newest kernel.
+	const install = `install the modules of the running kernel, with "dnf install kmod kernel-modules-extra-$(uname -r)" in the Red Hat family or ` +
+		`"apt install kmod linux-modules-extra-$(uname -r)" on Ubuntu; if that version is gone, update the kernel with its modules and reboot; ` +
+		"and allow them in /etc/modprobe.d"
 	if slices.ContainsFunc(facts.MissingModules, func(name string) bool { return optionalModules[name] == "" }) {
 		f.fail(hostsv1.CheckKernel, "the kernel cannot load modules that containers and Services need: "+strings.Join(facts.MissingModules, ", "), install)
 		return

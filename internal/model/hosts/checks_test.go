@@ -60,7 +60,7 @@ var findingCases = []struct {
 	{func(f *Facts) { f.ClockOffset = 5 * time.Second }, "Clock Warning", "5s ahead of", "timedatectl"},
 	{func(f *Facts) { f.Firewalls = []string{"firewalld"} }, "Firewall Error", "firewalld", "outgoing"},
 	{func(f *Facts) { f.MissingControllers = []string{"memory"} }, "Kernel Error", "memory", "cgroup_enable=memory"},
-	{func(f *Facts) { f.MissingModules = []string{"br_netfilter", "xt_nat"} }, "Kernel Error", "xt_nat", "kernel-modules-extra"},
+	{func(f *Facts) { f.MissingModules = []string{"br_netfilter", "xt_nat"} }, "Kernel Error", "xt_nat", "kernel-modules-extra-$(uname -r)"},
 	{func(f *Facts) { f.MissingModules = []string{"br_netfilter"} }, "Kernel Warning", "bridge", "kernel-modules-extra"},
 	{func(f *Facts) { f.MissingModules = []string{"vxlan"} }, "Kernel Warning", "several subnets", "kernel-modules-extra"},
 	{func(f *Facts) { f.MissingModules = []string{"nft_fib_inet"} }, "Kernel Warning", "NetworkPolicies", "kernel-modules-extra"},

@@ -11,6 +11,11 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
+func virtualIP(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec) (address netip.Addr, isVirtual bool) {
+	address, err := netip.ParseAddr(Endpoint(cluster, infrastructure).Host)
+	return address, err == nil && slices.Contains([]hostsv1.EndpointType{"", hostsv1.EndpointVirtualIP}, infrastructure.EndpointType)
+}
+
 // carriers returns the number of Hosts with and without a network for a virtual IP, and the Hosts that may still report their addresses.
 func carriers(virtual netip.Addr, all []hostsv1.Host) (with, without int, unknown []hostsv1.Host) {
 	for _, host := range all {
@@ -38,8 +43,7 @@ func noCarrier(cluster *clusterv1.Cluster, virtual netip.Addr, all []hostsv1.Hos
 // AwaitedCarrier names a Host whose first check may show that it alone can carry the virtual IP of a new cluster; empty if there is none.
 // An accepted endpoint cannot change, so a mistyped one must not be accepted before that check.
 func AwaitedCarrier(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, all []hostsv1.Host) string {
-	virtual, err := netip.ParseAddr(Endpoint(cluster, infrastructure).Host)
-	isVirtual := err == nil && slices.Contains([]hostsv1.EndpointType{"", hostsv1.EndpointVirtualIP}, infrastructure.EndpointType)
+	virtual, isVirtual := virtualIP(cluster, infrastructure)
 	if !isVirtual || cluster.Spec.ControlPlaneEndpoint.IsValid() { // after a move or a restore, a running cluster has lost only its statuses
 		return ""
 	}

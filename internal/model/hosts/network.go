@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
@@ -75,17 +76,25 @@ func (f *findings) checkPrivateNetwork(host *hostsv1.Host, system hostsv1.HostSy
 	if host.Spec.NodeAddress != "" {
 		return
 	}
-	for _, other := range others {
-		for _, peer := range addresses(other.Status.System) {
-			// Bridges of virtual machines have the same address on all hosts.
-			if own := privateToward(system, peer.Addr()).Addr(); own.IsValid() && own != peer.Addr() && other.Name != host.Name {
-				f.warn(hostsv1.CheckNetwork,
-					fmt.Sprintf("a node gets the public address %s, unless its cluster's endpoint or nodes are in the private network of %s", NodeAddress(system).Addr(), own),
-					fmt.Sprintf("run slipway host add again with --node-address %s, or with the public address to keep that", own))
-				return
-			}
+	var candidates []string
+	for _, own := range prefixes(system.OtherAddresses) {
+		// Bridges of virtual machines have the same address on all hosts.
+		reaches := func(peer netip.Prefix) bool { return own.Addr() != peer.Addr() && privateToward(system, peer.Addr()) == own }
+		if slices.ContainsFunc(others, func(other hostsv1.Host) bool {
+			return other.Name != host.Name && slices.ContainsFunc(addresses(other.Status.System), reaches)
+		}) {
+			candidates = append(candidates, own.Addr().String())
 		}
 	}
+	if len(candidates) == 0 {
+		return
+	}
+	remedy := fmt.Sprintf("run slipway host add again with --node-address %s, or with the public address to keep that", candidates[0])
+	if len(candidates) > 1 {
+		remedy += "; the host also has " + strings.Join(candidates[1:], " and ") + ", which other Hosts may or may not reach"
+	}
+	f.warn(hostsv1.CheckNetwork, fmt.Sprintf("a node gets the public address %s, unless its cluster's endpoint or nodes are in the private network of %s",
+		NodeAddress(system).Addr(), candidates[0]), remedy)
 }
 
 // address returns the address that the node on a Host has, or that the machine would choose.

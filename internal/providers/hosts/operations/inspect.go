@@ -124,6 +124,9 @@ func systemOf(r report) hostsv1.HostSystem {
 		MachineID: r.value("machine-id"), ProductUUID: r.value("product-uuid"), CPUs: int32(min(r.number("cpus"), 1<<20)),
 		Memory: mebibytes(r.number("memory") << 10), RebootRequired: r.has("reboot-required"),
 	}
+	if !system.Container { // a container sees the firmware of its machine, but has a network of its own
+		system.Cloud = hosts.CloudOf(r["firmware"])
+	}
 	for _, key := range slices.Sorted(maps.Keys(r)) {
 		if name, ok := strings.CutPrefix(key, "disk "); ok && r.number(key) > 0 && !system.Container && len(system.Disks) < 128 {
 			system.Disks = append(system.Disks, hostsv1.Disk{Name: name, Size: mebibytes(r.number(key) * 512)})
@@ -210,17 +213,25 @@ func addNetwork(facts *hosts.Facts, r report, wanted string) {
 }
 
 // addOtherNetworks lists one address for each further network, and the widest routes. VPNs split the default route into halves or quarters.
+// Further addresses of the node's own interface come last, because some providers give each machine one that no other reaches.
 func addOtherNetworks(system *hostsv1.HostSystem, r report) {
 	routes, seen := parseRoutes(r["route"]), []netip.Prefix{hosts.NodeAddress(*system).Masked()}
+	device := networkOf(hosts.NodeAddress(*system).Addr(), routes).device
+	var last []string
 	for _, text := range r["address"] {
 		address, err := netip.ParseAddr(text)
 		if err != nil || !address.Is4() || !address.IsGlobalUnicast() || len(seen) > mostNetworks {
 			continue
 		}
-		if network := networkOf(address, routes).destination; !slices.Contains(seen, network) {
-			seen, system.OtherAddresses = append(seen, network), append(system.OtherAddresses, netip.PrefixFrom(address, network.Bits()).String())
+		network, list := networkOf(address, routes), &system.OtherAddresses
+		if device != "" && network.device == device {
+			list = &last
+		}
+		if !slices.Contains(seen, network.destination) {
+			seen, *list = append(seen, network.destination), append(*list, netip.PrefixFrom(address, network.destination.Bits()).String())
 		}
 	}
+	system.OtherAddresses = append(system.OtherAddresses, last...)
 	slices.SortStableFunc(routes, func(a, b route) int { return a.destination.Bits() - b.destination.Bits() })
 	for _, one := range routes {
 		if one.destination.Bits() >= 8 && len(system.Routes) < mostNetworks && !slices.Contains(seen, one.destination) {

@@ -164,6 +164,7 @@ show hostname /proc/sys/kernel/hostname
 show kernel /proc/sys/kernel/osrelease
 show machine-id /etc/machine-id
 show product-uuid /sys/class/dmi/id/product_uuid
+for field in sys_vendor product_name bios_version chassis_asset_tag; do show firmware /sys/class/dmi/id/$field; done
 show selinux /sys/fs/selinux/enforce
 lines system sed -n 's/^PRETTY_NAME=//p' "$root/etc/os-release"
 echo "architecture=$(uname -m)"
