@@ -370,6 +370,10 @@ spec:
                     description: architecture is the processor architecture, such
                       as amd64.
                     type: string
+                  cloud:
+                    description: cloud is the cloud that the firmware names, such
+                      as Amazon EC2, if Slipway knows it.
+                    type: string
                   container:
                     description: container is true if the host shares its kernel with
                       others.
