@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package firewall opens the ports of a node in ufw or firewalld, and closes them to others (docs/adr/0101-firewalls.md).
+// It also enforces the source ranges of Services on the node's addresses.
 package firewall
 
 import (
@@ -48,6 +49,7 @@ func Run(n *node.Node, command string, input io.Reader) {
 	case "keep":
 		go repeat(n, time.Second, func(n *node.Node) { closePorts(n, stored(n).Firewall) }) // it must not wait for ufw
 		go repeat(n, time.Second, func(n *node.Node) { holdPlainText(n, stored(n).Firewall) })
+		go guardServices(n.Aside())
 		loadWireGuard(n)
 		repeat(n, 5*time.Second, keepOpen)
 	case "remove":
@@ -88,6 +90,9 @@ func apply(n *node.Node, rules protocol.Firewall) {
 	n.Aside().Systemctl("restart", "--no-block", protocol.FirewallUnit)
 	open(n)
 	holdPlainText(n, rules)
+	if rules.NodeAddresses {
+		tryServiceFilter(n)
+	}
 }
 
 // seenFile has the fingerprint after the last success.
@@ -138,6 +143,7 @@ func remove(n *node.Node) {
 	removePolicies(n)
 	closePorts(n, protocol.Firewall{})
 	holdPlainText(n, protocol.Firewall{})
+	restrictServices(n, protocol.Firewall{}, nil)
 	n.Remove(unitLink, unitFile)
 	n.Systemctl("daemon-reload")
 	n.SyncFileSystem("/etc")

@@ -28,11 +28,17 @@ type Firewall struct {
 	Open, Close bool
 	// Encrypt adds the ports of an encrypted Pod network, and keeps packets for Pods from the default route.
 	Encrypt bool `json:",omitempty"`
+	// NodeAddresses makes the host enforce the source ranges of Services of the type LoadBalancer.
+	NodeAddresses bool `json:",omitempty"`
 }
 
-// Digest identifies the rules. Encrypt shows only in the ports, so that other clusters keep their digests.
+// Digest identifies the rules. Encrypt and NodeAddresses show only if they are true, so that other clusters keep their digests.
 func (f Firewall) Digest() string {
-	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "{%v %v %v %v %v} %v", f.Nodes, f.Pods, f.API, f.Open, f.Close, f.Ports())))
+	text := fmt.Appendf(nil, "{%v %v %v %v %v} %v", f.Nodes, f.Pods, f.API, f.Open, f.Close, f.Ports())
+	if f.NodeAddresses {
+		text = append(text, " node addresses"...)
+	}
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }
 
 // Ports returns the internal ports of the cluster, in the order in which ufw prints them.
