@@ -128,6 +128,26 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: slipway-
 subjects:
 - {kind: ServiceAccount, name: slipway-node-addresses, namespace: slipway-load-balancer}
 ---
+# A cluster whose Deployment runs without these two does not get them, because an update of Slipway widens no rights.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: slipway-node-addresses-host-ports
+  labels:
+    slipway.dev/addon: load-balancer
+rules:
+- {apiGroups: [""], resources: [pods], verbs: [list]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: slipway-node-addresses-host-ports
+  labels:
+    slipway.dev/addon: load-balancer
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: slipway-node-addresses-host-ports}
+subjects:
+- {kind: ServiceAccount, name: slipway-node-addresses, namespace: slipway-load-balancer}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -38,6 +38,8 @@ type balancer struct {
 	// local has NAMESPACE/NAME of the Services whose endpoints matter.
 	local sync.Map
 	ready atomic.Bool
+	// podsRead is the time of the last list of Pods.
+	podsRead time.Time
 }
 
 // runLoadBalancer is the subcommand load-balancer.
@@ -90,6 +92,7 @@ func (b *balancer) run(ctx context.Context) {
 		b.ready.Store(err == nil)
 		if err == nil {
 			err = b.write(ctx, s.now, planBalancer(s))
+			b.warnHiddenPods(ctx, s)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) {
 			b.log.Warn("the pass is repeated", "error", err)

@@ -45,7 +45,7 @@ func (b *balancer) read(ctx context.Context) (s balancerState, _ error) {
 		return s, fmt.Errorf("list Nodes: %w", err)
 	}
 	s.nodes = nodes.Items
-	return s, errors.Join(b.readEndpoints(ctx, &s), b.readProxyMode(ctx, &s))
+	return s, errors.Join(b.readEndpoints(ctx, &s), b.readProxyMode(ctx, &s), b.readHostPorts(ctx, &s))
 }
 
 func (b *balancer) readEndpoints(ctx context.Context, s *balancerState) error {

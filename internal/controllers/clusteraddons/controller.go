@@ -61,7 +61,7 @@ func noCluster(context.Context, engine.Reader, client.Object) []engine.Key { ret
 func clusterOfHost(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
 	return slices.DeleteFunc(engine.ClusterOfHost(ctx, reader, host), func(key engine.Key) bool {
 		cluster := &clusterv1.Cluster{}
-		return reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil || !servesNodeAddresses(cluster)
+		return reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil || !addons.ServesNodeAddresses(cluster)
 	})
 }
 

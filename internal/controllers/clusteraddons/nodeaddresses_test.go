@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/deploy/network"
@@ -40,6 +42,27 @@ func TestNodeAddressesReplaceMetalLB(t *testing.T) {
 		if addons.ReportOf(s.Cluster).Runs(w, addons.LoadBalancer) != (w.Name == addons.NodeBalancer) {
 			t.Errorf("AddonsReady is wrong about %v", w)
 		}
+	}
+}
+
+func TestUpdateGivesTheBalancerNoRightToPods(t *testing.T) {
+	s := twoNodes()
+	delete(s.Cluster.Annotations, addons.AddressesAnnotation)
+	s.Cluster.Annotations[keys.AppliedAnnotation] = nodeAddressesRecord
+	rolesWithout := func(lost func(metav1.PartialObjectMetadata) bool) (count int) {
+		s.Addons[addons.LoadBalancer] = Found{Objects: slices.DeleteFunc(s.Addons[addons.LoadBalancer].Objects, lost)}
+		for _, object := range carryOut(s) {
+			if object.GetName() == addons.HostPortsRole {
+				count++
+			}
+		}
+		return count
+	}
+	ofNewCluster := rolesWithout(func(metav1.PartialObjectMetadata) bool { return true })
+	ofEarlierOne := rolesWithout(func(object metav1.PartialObjectMetadata) bool { return object.Name == addons.HostPortsRole })
+	onRequest := rolesWithout(func(object metav1.PartialObjectMetadata) bool { return object.Kind == "Deployment" })
+	if ofNewCluster != 2 || ofEarlierOne != 0 || onRequest != 2 {
+		t.Errorf("a new cluster gets %d objects of the role, an earlier one %d, and %d after it has lost the Deployment", ofNewCluster, ofEarlierOne, onRequest)
 	}
 }
 

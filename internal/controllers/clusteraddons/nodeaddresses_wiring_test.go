@@ -130,6 +130,7 @@ func TestLifeOnNodeAddresses(t *testing.T) {
 	e.awaitStatus(web, "Served 10.0.0.1")
 	second := e.refusals()
 	e.localTraffic()
+	e.hostPorts(web)
 	stop()
 	e.policies(web)
 
@@ -190,6 +191,24 @@ metadata: {namespace: default, name: local, labels: {kubernetes.io/service-name:
 addressType: IPv4
 endpoints: [{addresses: [10.244.0.5], nodeName: a}]`)[0])
 	e.awaitStatus(local, "Served 10.0.0.1")
+}
+
+// hostPorts has a Pod that comes before one Service, and after web.
+func (e testEnv) hostPorts(web *corev1.Service) {
+	e.Must(client.IgnoreAlreadyExists(e.Client.Create(e.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "default"}})))
+	e.Create(parse(`
+apiVersion: v1
+kind: Pod
+metadata: {namespace: default, name: edge}
+spec: {containers: [{name: a, image: a, ports: [{containerPort: 1, hostPort: 8081}, {containerPort: 2, hostPort: 80}]}]}`)[0])
+	e.awaitStatus(e.createService("edge", 8081), "PortTaken")
+	e.awaitText("the event of the Pod", "Service default/web has port 80/TCP on the nodes' addresses, and keeps it", func() any {
+		events := &corev1.EventList{}
+		e.Must(e.Client.List(e.Context(), events, client.MatchingFields{"involvedObject.kind": "Pod"}))
+		return events.Items
+	})
+	e.awaitStatus(web, "Served 10.0.0.1")
+	e.Must(e.Client.Delete(e.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "edge"}}))
 }
 
 // policies needs no controller.

@@ -41,13 +41,9 @@ type NodeBalancing struct {
 	OwnNetwork bool
 }
 
-func servesNodeAddresses(cluster metav1.Object) bool {
-	return addons.Selected(cluster, addons.LoadBalancer) && addons.OnNodeAddresses(cluster)
-}
-
 // readHosts shares the content of the objects with the cache.
 func readHosts(ctx context.Context, reader engine.Reader, cluster metav1.Object) ([]hostsv1.Host, error) {
-	if !servesNodeAddresses(cluster) || !engine.IsWatched(reader, hostsv1.GroupVersion.WithKind("Host").GroupKind()) {
+	if !addons.ServesNodeAddresses(cluster) || !engine.IsWatched(reader, hostsv1.GroupVersion.WithKind("Host").GroupKind()) {
 		return nil, nil
 	}
 	list := &hostsv1.HostList{}
@@ -73,7 +69,7 @@ var nodePortRange = regexp.MustCompile(`service-node-port-range\s+value: "?(\d+)
 
 func (v survey) inspectNodeBalancing(ctx context.Context, services []metav1.PartialObjectMetadata, found *NodeBalancing) error {
 	found.Served = only(services, func(service metav1.PartialObjectMetadata) bool { return addons.HasNodeStatus(&service) })
-	if !servesNodeAddresses(v.cluster) {
+	if !addons.ServesNodeAddresses(v.cluster) {
 		return nil
 	}
 	written, kubeadm, api, agents := &corev1.ConfigMap{}, &corev1.ConfigMap{}, &discoveryv1.EndpointSlice{}, &appsv1.DaemonSet{}

@@ -80,7 +80,13 @@ func (a addon) serveNodeAddresses(s Snapshot) step {
 	}
 	config := manifests.NodeConfig{Hosts: nodeHosts(s, a.NodeBalancing.Written)}
 	config.Reserved = reservedPorts(s, a.NodeBalancing, config.Hosts)
-	next := a.install(parse(manifests.NodeAddresses(config)))
+	objects := parse(manifests.NodeAddresses(config))
+	present := Found{Objects: only(a.Objects, isOfNodeBalancer)}
+	hasRole := slices.ContainsFunc(present.Objects, func(object metav1.PartialObjectMetadata) bool { return object.Name == addons.HostPortsRole })
+	if present.runs() && !hasRole { // an update of Slipway widens no rights
+		objects = slices.DeleteFunc(objects, func(object *unstructured.Unstructured) bool { return object.GetName() == addons.HostPortsRole })
+	}
+	next := a.install(objects)
 	next.entry.Warning = plan.JoinFirst(a.NodeBalancing.Refused, 3, ". ")
 	return next
 }

@@ -15,6 +15,8 @@ import (
 const (
 	// NodeBalancer is the name of the objects of the add-on load-balancer that serve the nodes' addresses.
 	NodeBalancer = "slipway-node-addresses"
+	// HostPortsRole lets that controller list Pods, whose host ports no Service gets.
+	HostPortsRole = NodeBalancer + "-host-ports"
 	// NodeAspect completes the name of the field manager that its controller shares with Installer. It also ends the Request of a Report.
 	NodeAspect = "node-addresses"
 )
@@ -27,6 +29,11 @@ func OnNodeAddresses(cluster metav1.Object) bool {
 		return storedReport(cluster).onNodeAddresses()
 	}
 	return settings.NodeAddresses.Value && settings.Addresses.Value == ""
+}
+
+// ServesNodeAddresses reports whether the Cluster selects the add-on load-balancer for the addresses of the nodes.
+func ServesNodeAddresses(cluster metav1.Object) bool {
+	return Selected(cluster, LoadBalancer) && OnNodeAddresses(cluster)
 }
 
 func (r Report) onNodeAddresses() bool { return strings.HasSuffix(r.Request, " "+NodeAspect) }
