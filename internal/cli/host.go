@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/hosts/inventory"
@@ -84,16 +85,31 @@ func (t *tool) hostCheckCommand() *cobra.Command {
 	return t.hostVerbCommand(&cobra.Command{
 		Use: "check [NAME...]", Short: "Check Hosts, and print each finding with its remedy", Args: cobra.ArbitraryArgs,
 		Long: `Make the controllers inspect the named Hosts now, or all Hosts of the namespace if you name none. The command
-fails if a Host has an error, or is neither Available nor Claimed.`,
+fails if a Host has an error, or is neither Available nor Claimed.
+
+It also lists the TCP ports of each Host that answer the controllers, and what each belongs to. The controllers
+try only the ports on which the Host listens, or which it forwards to Pods.`,
 		Example: "  slipway host check\n  slipway host check node-1",
 	}, func(ctx context.Context, m *managementCluster, v inventory.Inventory, names []string) error {
-		checked, err := v.Check(ctx, names)
+		checked, err := v.CheckWithPorts(ctx, names)
 		defer t.noteMissingPackage(m, checked)
 		if err == nil && len(checked) == 0 {
 			fmt.Fprintln(t.err, noHostsText("namespace "+v.Namespace, v.Namespace))
 		}
-		return t.printChecked(checked, err)
+		err = t.printChecked(checked, err)
+		t.printOpenPorts(checked)
+		return err
 	})
+}
+
+func (t *tool) printOpenPorts(checked []hostsv1.Host) {
+	for i := range checked {
+		prefix := "\n" + checked[i].Name + ": "
+		for line := range strings.Lines(hosts.OpenPorts(&checked[i])) {
+			fmt.Fprintln(t.out, prefix+terminal.EscapeLine(strings.TrimSuffix(line, "\n")))
+			prefix = "  "
+		}
+	}
 }
 
 func (t *tool) hostReleaseCommand() *cobra.Command {

@@ -57,6 +57,7 @@ func TestRented(t *testing.T) {
 	r.withApplication("addresses", r.testAddresses)
 	r.withApplication("refused ports", r.testRefusedPorts)
 	r.withApplication("scan", r.testScan)
+	r.withApplication("source ranges", r.testSourceRanges)
 	r.withApplication("silence", r.testSilence)
 	r.withApplication("killed wireguard-go", func(*testing.T) { r.on(r.hostAs("db"), kill("wireguard-go")) })
 	// The reboot of the same host brings back the rules of the container engine, which the release expects.

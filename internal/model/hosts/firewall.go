@@ -25,7 +25,7 @@ func ClosesPorts(cluster *clusterv1.Cluster) bool {
 
 // NeedsRules reports whether also the Hosts without a firewall get rules.
 func NeedsRules(cluster *clusterv1.Cluster) bool {
-	return ClosesPorts(cluster) || addons.Encrypts(cluster)
+	return ClosesPorts(cluster) || addons.Encrypts(cluster) || addons.ServesNodeAddresses(cluster)
 }
 
 // MayOpen reports whether Slipway may write to the firewall of a Host.

@@ -108,11 +108,20 @@ func (v Inventory) named(ctx context.Context, names []string) ([]hostsv1.Host, e
 
 // Check makes the controllers inspect Hosts, all without names, and returns them with the results.
 func (v Inventory) Check(ctx context.Context, names []string) ([]hostsv1.Host, error) {
+	return v.check(ctx, names, rand.Text())
+}
+
+// CheckWithPorts is Check, after which each Host that answers has hosts.OpenPortsCondition. A filtered port makes it two seconds slower.
+func (v Inventory) CheckWithPorts(ctx context.Context, names []string) ([]hostsv1.Host, error) {
+	return v.check(ctx, names, hosts.PortsRequest+rand.Text())
+}
+
+func (v Inventory) check(ctx context.Context, names []string, id string) ([]hostsv1.Host, error) {
 	selected, err := v.named(ctx, names)
 	if err != nil {
 		return nil, err
 	}
-	request := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, hostsv1.CheckAnnotation, rand.Text()))
+	request := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, hostsv1.CheckAnnotation, id))
 	for i := range selected {
 		if err := v.Client.Patch(ctx, &selected[i], request, operations.FieldOwner); err != nil {
 			return nil, fmt.Errorf("request the check of Host %s: %w", selected[i].Name, err)

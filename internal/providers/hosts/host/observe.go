@@ -37,6 +37,8 @@ type Snapshot struct {
 	HostCluster *hostsv1.HostCluster
 	Inspection  Inspection
 	LastFailure *plan.Failure
+	// OpenPorts describes the ports that answer from outside. It is set only while a request for it is open.
+	OpenPorts string
 }
 
 // Inspection is the host's answer at a time. Facts are the zero value if there is a Problem.
@@ -83,6 +85,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		return s, err
 	}
 	s.Inspection = o.inspect(ctx, s)
+	s.OpenPorts = o.observeOpenPorts(ctx, reader.Workloads(), s)
 	return s, ctx.Err()
 }
 

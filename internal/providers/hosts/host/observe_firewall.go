@@ -58,7 +58,7 @@ func firewallInputs() []engine.Input {
 		}).WhenChanged(func(object client.Object) string {
 			cluster := object.(*clusterv1.Cluster)
 			paused, _ := lifecycle.Paused(cluster, cluster)
-			return fmt.Sprint(cluster.Generation, paused, hosts.ClosesPorts(cluster), addons.Encrypts(cluster))
+			return fmt.Sprint(cluster.Generation, paused, hosts.ClosesPorts(cluster), addons.Encrypts(cluster), addons.ServesNodeAddresses(cluster))
 		}),
 		engine.WatchesWorkloadNodes(func(ctx context.Context, reader engine.Reader, event engine.WorkloadEvent) []engine.Key {
 			return ofCluster(ctx, reader, event.Cluster, false)

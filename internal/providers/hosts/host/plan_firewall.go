@@ -28,7 +28,7 @@ func rulesAreDue(s Snapshot) bool {
 		return false
 	case facts.Admitted != nil:
 		return facts.RulesDigest != rules(s).Digest()
-	case addons.Encrypts(s.Cluster):
+	case addons.Encrypts(s.Cluster), addons.ServesNodeAddresses(s.Cluster):
 		return true
 	case facts.Joined:
 		return hosts.ClosesPorts(s.Cluster) && (s.Nodes != nil || facts.System.Firewall != "")
@@ -40,7 +40,7 @@ func rulesAreDue(s Snapshot) bool {
 func rules(s Snapshot) protocol.Firewall {
 	facts := s.Inspection.Facts
 	wanted := protocol.Firewall{Pods: hosts.PodRanges(s.Cluster), Open: hosts.MayOpen(s.Host), Close: hosts.ClosesPorts(s.Cluster)}
-	wanted.Encrypt = addons.Encrypts(s.Cluster)
+	wanted.Encrypt, wanted.NodeAddresses = addons.Encrypts(s.Cluster), addons.ServesNodeAddresses(s.Cluster)
 	if _, controlPlane := s.Machine.Labels[clusterv1.MachineControlPlaneLabel]; controlPlane {
 		wanted.API = uint16(hosts.APIServerPort(s.Cluster))
 	}

@@ -8,6 +8,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
@@ -26,6 +27,12 @@ func TestRulesFollowTheCluster(t *testing.T) {
 		"an ignored one":   {func(s *Snapshot, _ *hosts.Facts) { s.Host.Spec.IgnoreChecks = []hostsv1.Check{hostsv1.CheckFirewall} }, ""},
 		"an existing node": {func(_ *Snapshot, f *hosts.Facts) { f.Joined = true }, ""},
 		"a request for it": {func(s *Snapshot, f *hosts.Facts) { closed(s); f.Joined = true }, "[10.0.0.1 10.0.0.2]"},
+		"Services on its addresses": {func(s *Snapshot, f *hosts.Facts) {
+			s.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: effective.NodeAddresses + "=true a", addons.SelectionAnnotation: addons.LoadBalancer}
+			before := rules(*s)
+			before.NodeAddresses = false
+			f.Joined, f.Admitted, f.RulesDigest = true, []string{"10.0.0.1"}, before.Digest()
+		}, "[10.0.0.1 10.0.0.2]"},
 		"a move":           {func(s *Snapshot, _ *hosts.Facts) { s.Cluster.Spec.Paused = new(true) }, ""},
 		"unreadable Nodes": {func(_ *Snapshot, f *hosts.Facts) { f.Admitted = []string{"10.0.0.7"} }, "[10.0.0.1 10.0.0.2 10.0.0.7]"},
 		"a Node has left, and one has no Host": {

@@ -100,6 +100,7 @@ func status(s Snapshot, found []hostsv1.Finding, outcome plan.Outcome) hostsv1.H
 	next.Conditions = conditions.Update(s.Host.Status.Conditions, s.Host.Generation, s.Now, ready, reachable,
 		lifecycle.DeletingCondition(s.Host, clusterv1.DeletingReason, outcome.Message, s.LastFailure),
 		lifecycle.PausedCondition(lifecycle.Paused(nil, s.Host)))
+	next.Conditions = append(next.Conditions, openPortsCondition(s)...)
 	if isReinstalled(s) {
 		reinstalled := conditions.True(hosts.ReinstalledCondition, hosts.ReinstalledCondition, "")
 		next.Conditions = append(next.Conditions, conditions.Update(s.Host.Status.Conditions, s.Host.Generation, s.Now, reinstalled)...)
