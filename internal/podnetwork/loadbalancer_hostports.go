@@ -87,7 +87,8 @@ func (b *balancer) readHostPorts(ctx context.Context, s *balancerState) error {
 		for i := range pods.Items {
 			s.hostPorts = append(s.hostPorts, hostPortsOf(&pods.Items[i])...)
 		}
-		if next = pods.Continue; next == "" {
+		next = pods.Continue
+		if next == "" {
 			return nil
 		}
 	}

@@ -37,7 +37,7 @@ type Port struct {
 	Number   int32
 }
 
-// Uses says what each port of a host belongs to.
+// Uses names the owner of each port of a host.
 type Uses map[Port]string
 
 // add keeps the first use of a port.
@@ -47,7 +47,7 @@ func (u Uses) add(protocol corev1.Protocol, number int32, use string) {
 	}
 }
 
-// AddForwarded adds the ports that a node forwards. They get the packets before any program that listens there. pods are those of the node.
+// AddForwarded adds the ports that a node forwards. They get the packets before any program that listens there. pods run on that node.
 func (u Uses) AddForwarded(host *hostsv1.Host, services []corev1.Service, pods []corev1.Pod) {
 	isOwn := func(address string) bool {
 		return address == host.Spec.Address || address == NodeAddress(host.Status.System).Addr().String()

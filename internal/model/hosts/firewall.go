@@ -33,7 +33,7 @@ func MayOpen(host *hostsv1.Host) bool {
 	return !slices.Contains(host.Spec.IgnoreChecks, hostsv1.CheckFirewall)
 }
 
-// PodRanges returns those of IPv4.
+// PodRanges returns the IPv4 ranges of Pods.
 func PodRanges(cluster *clusterv1.Cluster) (ranges []netip.Prefix) {
 	for _, block := range prefixes(fixed.Network(cluster).Pods.CIDRBlocks) {
 		if block.Addr().Is4() {

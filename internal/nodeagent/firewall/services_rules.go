@@ -136,7 +136,8 @@ func intervals(ranges []netip.Prefix, size int) (elements []nftables.SetElement)
 			octets[bit/8] |= 0x80 >> (bit % 8)
 		}
 		last, _ := netip.AddrFromSlice(octets)
-		if end = last.Next(); !end.IsValid() { // the interval includes the highest address
+		end = last.Next()
+		if !end.IsValid() { // the interval includes the highest address
 			break
 		}
 		elements = append(elements, nftables.SetElement{Key: end.AsSlice(), IntervalEnd: true})

@@ -33,7 +33,8 @@ func (p *Pool) Answering(ctx context.Context, target Target, ports []int32, pati
 	for i, port := range ports {
 		group.Go(func() {
 			conn, err := dial(attempts, "tcp", net.JoinHostPort(target.Server.Address, strconv.Itoa(int(port))))
-			if errs[i] = err; err == nil {
+			errs[i] = err
+			if err == nil {
 				_ = conn.Close()
 			}
 		})
