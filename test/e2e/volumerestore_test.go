@@ -127,7 +127,7 @@ func (l journal) testEarlyStart(t *testing.T) {
 	l.mustKubectl(t, "", "delete", "namespace", "shop", "--timeout=3m")
 	m.mustSlipway("apply", "-f", l.proxy, "--yes")
 	l.write(t, "empty")
-	l.followRemedy(t, "has a new volume")
+	l.followRemedy(t, "has a new volume", func() { m.expectRefusal(m.slipway("volume", "restore", "shop/*", "--yes"), "is new", "--overwrite") })
 }
 
 // testEmptied takes the remedy after the application has written again.
@@ -136,10 +136,12 @@ func (l journal) testEmptied(t *testing.T) {
 	l.in(t, "rm /data/rows; mkdir /data/folder")
 	expectParts(t, l.volume(t, "backup", "shop/data"), "provisional")
 	l.write(t, "empty")
-	l.followRemedy(t, "shop/data was emptied")
+	l.followRemedy(t, "shop/data was emptied", func() {
+		expectParts(t, l.volume(t, "restore", "shop/*", "--yes"), "Skipped shop/data", "shop/data was emptied", "--overwrite")
+	})
 }
 
-func (l journal) followRemedy(t *testing.T, finding string) {
+func (l journal) followRemedy(t *testing.T, finding string, tryPattern func()) {
 	m := l.management
 	var remedy string
 	eventually(t, reportTimeout, "why names the volume", func() string {
@@ -151,7 +153,7 @@ func (l journal) followRemedy(t *testing.T, finding string) {
 		return ""
 	})
 	expectParts(t, l.volume(t, "backup", "shop/data"), "provisional")
-	m.expectRefusal(m.slipway("volume", "restore", "shop/*", "--yes"), "is new", "--overwrite")
+	tryPattern()
 	logf(t, "%s", m.mustSlipway(strings.Fields(remedy)...))
 	l.expect(t, "saved saved")
 	eventually(t, reportTimeout, "the finding ends", func() string {

@@ -93,7 +93,7 @@ func (c claimFacts) fate(restoresVolumes bool) fate {
 		return deleted
 	case c.unread:
 		return unknown
-	case c.state == volumeops.NewVolume:
+	case c.state == volumeops.NewVolume || c.state == volumeops.Emptied:
 		return replaced
 	case c.state == volumeops.HasData && (restoresVolumes || !c.lost): // a new Machine with the old name may not have been searched yet
 		return hasData

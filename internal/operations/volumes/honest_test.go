@@ -43,6 +43,22 @@ func TestPlanRefusesToSkipANewVolume(t *testing.T) {
 	}
 }
 
+func TestPlanNamesAnEmptiedVolumeWithoutFailing(t *testing.T) {
+	tasks := Tasks{Cluster: demo, Client: &controller{machines: machinesWith(volumes.Volume{Name: "false", Claim: "shop/a"})}}
+	list, states := backups("a4? a3"), map[string]State{"shop/a": HasData}
+	list[0].Emptied = true
+	if err := tasks.MarkNewVolumes(t.Context(), list, states); err != nil {
+		t.Fatal(err)
+	}
+	for _, wanted := range []Selection{{Pattern: "shop/*"}, {Pattern: "*/*", Missing: true}} {
+		r := tasks.planRestore(list, states, wanted)
+		if got := fmt.Sprint(r.Notes); len(r.Groups)+len(r.Refusals) > 0 || !strings.Contains(got, "shop/a was emptied") ||
+			!strings.Contains(got, "--from a3 --overwrite`") {
+			t.Errorf("%+v: got %+v", wanted, r)
+		}
+	}
+}
+
 // The application of c starts between the plan and its task.
 func TestEachClaimIsRestoredOrNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

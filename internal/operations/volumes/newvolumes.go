@@ -13,26 +13,38 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
-// NewVolumes returns the claims whose volumes are new, and so lack the data of the backups in a list.
-func (t Tasks) NewVolumes(ctx context.Context, list []volumetasks.Backup) (claims []string, _ error) {
+// NewVolumes returns the claims whose volumes lack the data of the backups in a list: because they are other volumes, or were emptied.
+func (t Tasks) NewVolumes(ctx context.Context, list []volumetasks.Backup) (fresh, emptied []string, _ error) {
 	machines, err := t.machines(ctx)
 	for _, entry := range List(machines...) {
-		if _, isNew := volumetasks.LastGood(list, entry.Volume); isNew && entry.InUse() {
-			claims = append(claims, entry.Claim)
+		switch earlier := volumetasks.EarlierOf(list, entry.Volume); {
+		case !entry.InUse() || earlier.Backup == "":
+		case earlier.Emptied:
+			emptied = append(emptied, entry.Claim)
+		default:
+			fresh = append(fresh, entry.Claim)
 		}
 	}
-	return claims, err
+	return fresh, emptied, err
 }
 
 // MarkNewVolumes changes the States that are HasData for NewVolumes.
 func (t Tasks) MarkNewVolumes(ctx context.Context, list []volumetasks.Backup, states map[string]State) error {
-	claims, err := t.NewVolumes(ctx, list)
-	for _, claim := range claims {
-		if states[claim] == HasData {
-			states[claim] = NewVolume
+	fresh, emptied, err := t.NewVolumes(ctx, list)
+	for state, claims := range map[State][]string{NewVolume: fresh, Emptied: emptied} {
+		for _, claim := range claims {
+			if states[claim] == HasData {
+				states[claim] = state
+			}
 		}
 	}
 	return err
+}
+
+// emptiedNote is no error, because a claim may be empty on purpose, and a restore that is repeated must then still succeed.
+func (t Tasks) emptiedNote(skipped, emptied []string, b volumetasks.Backup, fromCluster string) string {
+	return fmt.Sprintf("Skipped %s: the volume of %s was emptied, and lacks the data of the backup. `%s` restores that, and gives up the writes since",
+		strings.Join(skipped, ", "), strings.Join(emptied, ", "), t.togetherCommand(b, fromCluster))
 }
 
 // NewVolumeError explains why a backup has not returned to some claims of its group, with both ways to continue.

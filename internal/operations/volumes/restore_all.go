@@ -110,7 +110,7 @@ func (g *groupRestore) run(ctx context.Context, t Tasks) (summaries []string, _ 
 		return summaries, nil
 	}
 	// The application may have started since the plan.
-	fresh, err := t.NewVolumes(ctx, slices.DeleteFunc(slices.Clone(g.group), func(b volumetasks.Backup) bool { return !slices.Contains(skipped, b.Claim) }))
+	fresh, _, err := t.NewVolumes(ctx, slices.DeleteFunc(slices.Clone(g.group), func(b volumetasks.Backup) bool { return !slices.Contains(skipped, b.Claim) }))
 	if err != nil {
 		return summaries, err
 	} else if len(fresh) > 0 {

@@ -38,9 +38,11 @@ const (
 	HasData     State = "has data"
 	// NewVolume has data too, but not that of the claim's backups.
 	NewVolume State = "new volume"
+	// Emptied is the claim's own volume, in which a backup has found no file. That may be intended, as for a queue.
+	Emptied State = "emptied"
 )
 
-func (s State) keepsData() bool { return s == HasData || s == NewVolume || s == Unreachable }
+func (s State) keepsData() bool { return s == HasData || s == NewVolume || s == Emptied || s == Unreachable }
 
 // IsLost reports whether a claim has a volume whose data was seen to be gone.
 func (s State) IsLost() bool { return s == NoMachine || s == NoFolder }
@@ -191,6 +193,7 @@ func (t Tasks) planGroup(r *Restore, group []volumetasks.Backup, wanted Selectio
 	kept := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return !r.StateOf(claim).keepsData() })
 	lost := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return r.StateOf(claim).keepsData() })
 	fresh := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return r.StateOf(claim) != NewVolume })
+	emptied := slices.DeleteFunc(slices.Clone(claims), func(claim string) bool { return r.StateOf(claim) != Emptied })
 	overwrite := t.togetherCommand(group[0], wanted.FromCluster)
 	switch {
 	case wanted.Overwrite || len(kept) == 0:
@@ -202,6 +205,8 @@ func (t Tasks) planGroup(r *Restore, group []volumetasks.Backup, wanted Selectio
 	case r.StateOf(kept[0]) == Unreachable:
 		r.Refusals = append(r.Refusals, fmt.Errorf("the machine of %s is not ready, and may still have the data. To give that up, run: %s",
 			strings.Join(kept, ", "), overwrite))
+	case len(emptied) > 0:
+		r.Notes = append(r.Notes, t.emptiedNote(kept, emptied, group[0], wanted.FromCluster))
 	case !wanted.Missing:
 		r.Notes = append(r.Notes, skippedNote(kept))
 	}

@@ -32,6 +32,8 @@ type claim struct {
 	backup   *volumetasks.Backup
 	// successor is its present volume if the claim was created again, so that a backup would replace data.
 	successor string
+	// emptied is true if the successor is no other volume, but has lost its files.
+	emptied bool
 	// action is for the table; empty for the usual word.
 	action    string
 	shortfall error
@@ -90,7 +92,7 @@ func (p *Plan) planClaims(ctx context.Context) error {
 func (p *Plan) findLacking(backups []volumetasks.Backup, facts storageFacts) (lacking []*object) {
 	for _, o := range slices.Concat(p.inStage(storage), p.newer) {
 		o.claim.guessVolume(backups, facts)
-		if p.needsBackup(o, facts) {
+		if p.needsBackup(o, backups, facts) {
 			lacking = append(lacking, o)
 		}
 	}
@@ -114,7 +116,7 @@ func (p *Plan) readClaim(ctx context.Context, o *object) (*claim, error) {
 }
 
 // needsBackup prefers a volume that has outlived its claim, because its data is newer than any backup.
-func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
+func (p *Plan) needsBackup(o *object, backups []volumetasks.Backup, facts storageFacts) bool {
 	c := o.claim
 	if c.saved.Name == "" { // nothing shows that it has ever had data
 		return false
@@ -126,6 +128,8 @@ func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 		return false
 	case o.state == missing || state == volumeops.NoVolume || state.IsLost():
 		return true
+	case present != nil && wasEmptied(present, backups):
+		c.emptied = true
 	case present == nil || present.Name == c.saved.Name || present.Annotations[volumemodel.RestoredAnnotation] != "":
 		// It has its own data, or a restore has given it that. The task of an interrupted run has left no mark on its claim.
 		isRestored := present != nil && present.Name != c.saved.Name
@@ -138,6 +142,11 @@ func (p *Plan) needsBackup(o *object, facts storageFacts) bool {
 	}
 	c.successor = present.Name
 	return true
+}
+
+func wasEmptied(volume *corev1.PersistentVolume, backups []volumetasks.Backup) bool {
+	described, _ := volumemodel.From(volume)
+	return volumetasks.EarlierOf(backups, described).Emptied
 }
 
 // isRetained also trusts a deleted PersistentVolume of another provisioner, because Kubernetes leaves the storage behind it alone.
@@ -164,7 +173,8 @@ func (p *Plan) assignBackups(lacking []*object, all []volumetasks.Backup) {
 		hasOwn[b.Claim] = hasOwn[b.Claim] || isOwn(b)
 	}
 	list := slices.DeleteFunc(slices.Clone(all), func(b volumetasks.Backup) bool {
-		return byName[b.Claim] != nil && !isOwn(b) && (hasOwn[b.Claim] || b.Volume == byName[b.Claim].successor)
+		c := byName[b.Claim]
+		return c != nil && !isOwn(b) && (hasOwn[b.Claim] || b.Volume == c.successor && !c.emptied)
 	})
 	fill, replace := transfer{options: storagev1.RestoreOptions{IfMissing: true}}, transfer{options: storagev1.RestoreOptions{Overwrite: true}}
 	for _, group := range volumeops.Newest(list) {
@@ -192,6 +202,9 @@ func (p *Plan) assignBackups(lacking []*object, all []volumetasks.Backup) {
 func (p *Plan) describeData(o *object, all []volumetasks.Backup) {
 	c := o.claim
 	switch {
+	case c.emptied && !p.Overwrite:
+		c.backup = nil
+		c.shortfall = fmt.Errorf("%s was emptied, and lacks the earlier data; --overwrite replaces its data with the backup", o)
 	case c.successor != "" && c.backup == nil:
 		c.shortfall = fmt.Errorf("%s has a new volume, and its earlier data has no backup", o)
 	case c.successor != "" && !p.Overwrite:

@@ -32,6 +32,10 @@ func TestSourceOfData(t *testing.T) {
 	retained := volume("saved", nil)
 	retained.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
 	both := []volumetasks.Backup{backup("new", 3), backup("saved", 2), backup("saved", 1)}
+	own, emptied := volume("saved", nil), []volumetasks.Backup{backup("saved", 3), backup("saved", 2)}
+	own.Spec.ClaimRef, emptied[0].Emptied, emptied[0].Provisional = &corev1.ObjectReference{Namespace: "shop", Name: "data"}, true, true
+	refilled := own.DeepCopy()
+	refilled.Annotations = map[string]string{volumemodel.RestoredAnnotation: "saved2 1970-01-01T04:00:00Z"}
 	for name, c := range map[string]struct {
 		state     volumeops.State
 		present   *corev1.PersistentVolume
@@ -62,7 +66,12 @@ func TestSourceOfData(t *testing.T) {
 		"created again beside its retained volume": {
 			state: volumeops.HasData, present: volume("new", nil), retained: retained, backups: both, overwrite: true, want: "on the retained volume saved",
 		},
-		"created again": {state: volumeops.HasData, present: volume("new", nil), backups: both, want: "--overwrite replaces its data"},
+		"emptied": {state: volumeops.HasData, present: own, backups: emptied, want: "was emptied, and lacks"},
+		"emptied, with the flag": {
+			state: volumeops.HasData, present: own, backups: emptied, overwrite: true, want: "OVERWRITE its data with backup saved2",
+		},
+		"emptied, and restored since": {state: volumeops.HasData, present: refilled, backups: emptied, overwrite: true},
+		"created again":               {state: volumeops.HasData, present: volume("new", nil), backups: both, want: "--overwrite replaces its data"},
 		"created again, with the flag": {
 			state: volumeops.HasData, present: volume("new", nil), backups: both, overwrite: true, want: "OVERWRITE its data with backup saved2",
 		},
@@ -84,7 +93,7 @@ func TestSourceOfData(t *testing.T) {
 				volumes: map[string]*corev1.PersistentVolume{"present": c.present, "saved": c.retained}}
 			maps.DeleteFunc(facts.volumes, func(_ string, v *corev1.PersistentVolume) bool { return v == nil })
 			o.claim.guessVolume(c.backups, facts)
-			if p.needsBackup(o, facts) {
+			if p.needsBackup(o, c.backups, facts) {
 				p.assignBackups([]*object{o}, c.backups)
 			}
 			got := o.claim.action
