@@ -127,7 +127,9 @@ func consistencyOf(b volumetasks.Backup) string {
 	if b.Repaired {
 		text += " (repaired)"
 	}
-	if b.Provisional {
+	if b.Replaced {
+		text += " (replaced)"
+	} else if b.Provisional {
 		text += " (provisional)"
 	}
 	return text

@@ -38,8 +38,8 @@ if they do not exist. Other claims that were backed up together with it are rest
 volume.
 
 If the claim already has a volume, you need --overwrite. Its Pods are then stopped once the backup is unpacked
-and verified, and the old data is removed after they have restarted and stayed ready. If the volume's machine
-is dead, the volume is restored on another one.
+and verified. After they have restarted and stayed ready, the old data is saved as a backup that only --from
+selects, and then removed. If the volume's machine is dead, the volume is restored on another one.
 
 A name with * restores the newest backups of all claims that match and have no data. --missing restores only
 claims that exist in the cluster but have lost their folder, machine or volume. Both show a plan, ask once,

@@ -37,6 +37,7 @@ func TestVolumeFaults(t *testing.T) {
 			p.step(victim+"-"+string(step), func(t *testing.T) { s.interruptMove(t, p, victim, step) })
 		}
 	}
+	p.step("no kubelet", func(t *testing.T) { s.testNoKubelet(t, p) })
 	p.step("dead host", func(t *testing.T) { s.testDeadHost(t, p) })
 }
 

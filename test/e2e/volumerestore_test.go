@@ -187,7 +187,7 @@ func (l journal) testFolders(t *testing.T) {
 func (l journal) testOneClaim(t *testing.T) {
 	m := l.management
 	node, old := l.locate(t, "data")
-	id := strings.Fields(regexp.MustCompile(`shop/data +\w+`).FindString(m.mustSlipway("volume", "backups", "demo")))[1]
+	id := strings.Fields(regexp.MustCompile(`shop/data +\w+ .* Freeze +pvc-`).FindString(m.mustSlipway("volume", "backups", "demo")))[1]
 	l.write(t, "later")
 	got := m.slipway("volume", "restore", "shop/data", "--from", id, "--overwrite")
 	warning, _, _ := strings.Cut(got.stderr, "\n")

@@ -39,3 +39,12 @@ func TestKillsInEachStepOfAMove(t *testing.T) {
 		}
 	}
 }
+
+// A task that is blocked or fails keeps the invariants too.
+func TestTasksSucceedWithoutAKubelet(t *testing.T) {
+	r, kind := setUp(t, "transfers")
+	result := r.RunScenario(kind, 1, kind.Scenarios["tasks need no kubelet"], true)
+	if result.Violation != nil || strings.Count(result.Log, "the agent ends the containers") != 3 || strings.Contains(result.Log, " is Reverting") {
+		t.Error(result)
+	}
+}

@@ -80,6 +80,7 @@ func (p *planner) writeNotes() (actions []plan.Action) {
 	for i := range p.Machines {
 		machine := &p.Machines[i]
 		notes := volumes.Notes{Moves: p.Policy.MoveWithRollouts && volumetasks.HasAgent(machine), Claims: map[string]volumes.Note{}}
+		notes.Disk = p.diskOf(machine)
 		for _, c := range p.claims {
 			if c.machine == machine && (notes.Moves || p.Policy.Backups != nil || c.note.Missing) {
 				notes.Claims[c.name] = c.note

@@ -3,6 +3,7 @@
 package volumepolicy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -26,8 +27,27 @@ func searchOwner(cluster *clusterv1.Cluster) plan.Ref {
 	return owner
 }
 
-func reachable(c *claim) bool {
-	return c.volume != "" && volumetasks.HasAgent(c.machine) && volumes.Answers(c.machine)
+// searchable includes a Machine whose Node has failed, because only its agent shows whether the data can still be saved.
+func searchable(c *claim) bool { return c.volume != "" && volumetasks.HasAgent(c.machine) }
+
+// diskOf is empty unless the Node of a Machine with volumes has failed. It keeps the last answer during a search.
+func (s *state) diskOf(machine *clusterv1.Machine) (disk volumes.Disk) {
+	if volumes.Answers(machine) {
+		return ""
+	}
+	searched := s.Search.Inputs == s.nextSearch().Inputs && !s.Search.Running
+	for _, c := range s.claims {
+		switch usage, found := s.Search.Usage[c.volume]; {
+		case c.machine != machine || !searchable(c):
+		case !searched:
+			return cmp.Or(volumes.NotesOf(machine).Disk, volumes.DiskUnchecked)
+		case found && !usage.Missing:
+			return volumes.DiskReadable
+		default:
+			disk = volumes.DiskSilent
+		}
+	}
+	return disk
 }
 
 // survey keeps the sizes current for slipway plan. A slow one is repeated less often.
@@ -35,7 +55,7 @@ func (p *planner) survey() []plan.Action {
 	spec := storagev1.VolumeTaskSpec{ClusterName: p.Cluster.Name, Action: storagev1.Move}
 	run := volumetasks.Run{Owner: plan.RefTo(kind, p.Cluster), Verb: volumetasks.Survey, Spec: spec}
 	for _, c := range p.claims {
-		if p.Policy.MoveWithRollouts && reachable(c) {
+		if p.Policy.MoveWithRollouts && searchable(c) && volumes.Readable(c.machine) {
 			run.Machines = slices.Compact(append(run.Machines, c.machine.Name))
 			run.Inputs = run.Inputs + c.volume
 		}
@@ -58,7 +78,7 @@ func (s *state) nextSearch() volumetasks.Run {
 	run := volumetasks.Run{Owner: searchOwner(s.Cluster), Verb: volumetasks.Survey, Spec: storagev1.VolumeTaskSpec{ClusterName: s.Cluster.Name}}
 	run.Inputs = fmt.Sprint(s.ConnectedSince.UnixMilli())
 	for _, c := range s.claims {
-		if !reachable(c) {
+		if !searchable(c) {
 			continue
 		}
 		if !slices.Contains(run.Machines, c.machine.Name) {

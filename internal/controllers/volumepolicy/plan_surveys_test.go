@@ -92,6 +92,30 @@ func TestMissingFolder(t *testing.T) {
 	expect("FolderMissing", false)
 }
 
+func TestDiskOfAFailedNode(t *testing.T) {
+	s := newShop()
+	machine := &s.Machines[0]
+	s.Policy.MoveWithRollouts, machine.DeletionTimestamp = true, &metav1.Time{Time: start}
+	machine.Status.Conditions = []metav1.Condition{{Type: clusterv1.NodeReadyCondition, Status: metav1.ConditionUnknown}}
+	expect := func(want volumes.Disk) {
+		t.Helper()
+		got, _ := s.plan()
+		moves := want == volumes.DiskReadable || want == ""
+		if disk := volumes.NotesOf(machine).Disk; disk != want || strings.Contains(got, "demo-move-") != moves || volumes.Movable(machine) != moves {
+			t.Errorf("want %q, got %q and %s", want, disk, got)
+		}
+	}
+	expect(volumes.DiskUnchecked)
+	s.search(false)
+	expect(volumes.DiskReadable)
+	s.Search.Running, s.Search.Usage = true, nil
+	expect(volumes.DiskReadable)
+	s.Search.Running = false
+	expect(volumes.DiskSilent)
+	machine.Status.Conditions[0].Status = metav1.ConditionTrue
+	expect("")
+}
+
 func TestStoppedPodsOutlastTheirTask(t *testing.T) {
 	s := newShop()
 	s.add(storagev1.Restore, volumetasks.Record{Step: volumetasks.Failed}, storagev1.PodsNotReadyReason)

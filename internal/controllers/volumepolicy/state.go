@@ -92,7 +92,7 @@ func newState(snapshot Snapshot) *state {
 			c.note.Missing = false // that was another disk
 		}
 		s.updateNote(c)
-		if now, found := s.Search.Usage[c.volume]; searched && found || c.volume == "" {
+		if now, found := s.Search.Usage[c.volume]; searched && found && volumes.Answers(c.machine) || c.volume == "" { // a boot mounts disks late
 			c.note.Missing = now.Missing
 		}
 		s.settle(c, searched)
@@ -189,7 +189,7 @@ func (s *state) oldest() (found *claim) {
 
 // leaves reports whether a claim has to move off a deleted Machine.
 func (s *state) leaves(c *claim) bool {
-	return s.Policy.MoveWithRollouts && machines.Deleting(c.machine) && volumes.Answers(c.machine) && !volumes.Discards(c.machine, c.volume)
+	return s.Policy.MoveWithRollouts && machines.Deleting(c.machine) && volumes.Readable(c.machine) && !volumes.Discards(c.machine, c.volume)
 }
 
 // failures returns the failed tasks since the last success of an action for a claim.

@@ -18,6 +18,9 @@ const usualStart = 5 * time.Second
 
 // whyUnready returns the cause for which a Pod does not start; empty if none is known yet. The Pod's conditions only name its containers.
 func (s *state) whyUnready(pod *corev1.Pod) string {
+	if cause := s.cutOff(pod.Spec.NodeName); cause != "" && s.switches() {
+		return "its Node " + cause
+	}
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if cause := s.whyWaiting(container); cause != "" {
 			return cause

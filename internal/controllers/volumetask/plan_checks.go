@@ -54,6 +54,7 @@ func (s *state) propose() (refusal string) {
 		s.record.Consistency = storagev1.ConsistencyStop // it stops nothing
 	}
 	s.freezeBesideJob()
+	s.freezeWithoutKubelet()
 	return ""
 }
 
@@ -134,7 +135,7 @@ func (s *state) include(claim *corev1.PersistentVolumeClaim) (refusal string) {
 			s.record.Source.Node, other, corev1.LabelHostname, s.record.Source.Host)
 	}
 	v := s.describe(volume)
-	if s.isBackup() {
+	if s.isBackup() || s.spec.Restore.Overwrite {
 		v.Metadata = volumetasks.MetadataOf(claim)
 		v.Ephemeral = isEphemeral(claim)
 	}
@@ -181,6 +182,9 @@ func (s *state) prepare() *plan.Decision {
 		return s.block("%s", refusal)
 	}
 	run := volumetasks.Run{Verb: volumetasks.Prepare, Machines: targets, Inputs: fmt.Sprint(s.Task.Generation, targets)}
+	if !s.isRestore() && !s.sourceIsReady() { // a machine that did not answer is asked again as soon as its Node is ready
+		run.Inputs += " unready"
+	}
 	for _, volume := range s.record.Volumes {
 		run.Inputs += " " + volume.Claim() + " " + string(volume.Old.UID)
 	}
@@ -192,6 +196,8 @@ func (s *state) prepare() *plan.Decision {
 		return measuring
 	case s.Now.Sub(s.Job.Ended) > preparedFor:
 		return s.act("", s.operate(run))
+	case s.Job.Silent && !s.sourceIsReady():
+		return s.refuseSilentSource()
 	case s.Job.Err != "" || refusal != "":
 		return s.block("%s", cmp.Or(s.Job.Err, refusal))
 	}
@@ -222,10 +228,10 @@ func (s *state) checkSource() *plan.Decision {
 		return s.block("the volume is on %s, which is no Machine of the providers for hosts and containers", s.record.Source.Host)
 	case inplace.RecordOf(source).Active() && inplace.RecordOf(source).OutOfService() && !inplace.RecordOf(source).Ended():
 		return s.wait("Machine %s is being updated", source.Name)
-	case hostcare.RecordOf(source).MayBeOff() && (!hostcare.RecordOf(source).Maintenance || !s.isReady(s.record.Source.Node)):
-		return new(s.wait("the host of Machine %s reboots, or is in maintenance", source.Name).AsPlanned())
-	case !s.isReady(s.record.Source.Node):
-		return s.block("Machine %s with the volume is not ready; repair it, or restore a backup", source.Name)
+	case !s.sourceIsReady() && (s.switches() || s.isBackup()): // the job of prepare finds out whether the agent answers
+		return nil
+	case hostcare.RecordOf(source).MayBeOff() && (!hostcare.RecordOf(source).Maintenance || !s.sourceIsReady()):
+		return s.awaitHostCare(source.Name)
 	}
 	return nil
 }

@@ -153,7 +153,8 @@ func (s *state) clean() *plan.Decision {
 				return s.keepBoth("PersistentVolume " + v.Old.Name + " has changed after the switch")
 			}
 		}
-		if !s.isReady(s.record.Target.Node) && s.Job.Verb != volumetasks.RemoveOld && s.keeps(oldCopy) {
+		targetFailed := !s.isReady(s.record.Target.Node) || s.cutOff(s.record.Target.Node) != ""
+		if targetFailed && s.Job.Verb != volumetasks.RemoveOld && s.keeps(oldCopy) {
 			return s.keepBoth("Machine " + s.record.Target.Machine + " has failed after the switch")
 		}
 		if s.withdrawn() && s.keeps(oldCopy) {
@@ -165,6 +166,9 @@ func (s *state) clean() *plan.Decision {
 		if len(s.record.Without) > 0 && s.keeps(oldCopy) && s.isReady(s.record.Source.Node) {
 			s.record.Problem = "it was saved together with " + plan.JoinFirst(s.record.Without, 5, ", ") + retained
 			return s.end(volumetasks.Succeeded)
+		}
+		if saving := s.saveReplaced(); saving != nil {
+			return saving
 		}
 		return cmp.Or(s.removeCopies(oldCopy), s.end(volumetasks.Succeeded))
 	}

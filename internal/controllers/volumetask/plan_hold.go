@@ -41,6 +41,8 @@ func (s *state) checkHold() *plan.Decision {
 	stopping := s.record.Step == volumetasks.Stopping
 	switch hold, pod := named(s.live.Holds, s.holdName(s.record.Hold)), s.intruder(); {
 	case stopping && hold == nil: // keepHold creates it
+	case stopping && hold.Status.StartTime == nil && !s.sourceIsReady():
+		return s.leaveHold()
 	case stopping && hasEnded(hold) && hold.Status.Reason != "DeadlineExceeded":
 		return s.withoutHold(s.switches(), "refuses further Pods: "+hold.Status.Message)
 	case stopping && hold.Status.StartTime == nil && s.age() > time.Minute:

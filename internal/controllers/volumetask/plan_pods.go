@@ -24,7 +24,7 @@ const steadyFor = 30 * time.Second
 func (s *state) podsToReturn() int {
 	pods := slices.DeleteFunc(slices.Clone(s.users), isBatch)
 	if !s.isRestore() {
-		return len(where(pods, serves))
+		return max(len(where(pods, serves)), min(1, len(where(pods, s.mayHaveWorked))))
 	}
 	return min(1, len(where(pods, func(pod *corev1.Pod) bool {
 		return !slices.ContainsFunc(volumes.ClaimNames(pod), func(name string) bool {
@@ -34,7 +34,7 @@ func (s *state) podsToReturn() int {
 	})))
 }
 
-// stopPods returns nil without Pods. If a user has given their data up, it does not wait for a silent Node.
+// stopPods returns nil without Pods. If a user has given their data up, or their containers have ended, it does not wait for a silent Node.
 func (s *state) stopPods(pods []*corev1.Pod, givenUp bool) *plan.Decision {
 	const reason = "its volume is moved, saved or restored"
 	if len(pods) == 0 {
@@ -63,7 +63,8 @@ func (s *state) readyPods(node string) (ready []*corev1.Pod) {
 		if !s.uses(pod) || !onNode || !counts {
 			continue
 		}
-		if serves(pod) && s.isReady(pod.Spec.NodeName) || completedAfter(pod, s.record.Stopped) {
+		isReached := !s.switches() || s.cutOff(pod.Spec.NodeName) == ""
+		if serves(pod) && s.isReady(pod.Spec.NodeName) && isReached || completedAfter(pod, s.record.Stopped) {
 			ready = append(ready, pod)
 		}
 	}

@@ -83,7 +83,8 @@ func (s *state) checkMissing() *plan.Decision {
 	case !s.spec.Restore.IfMissing || source.Host == "" || s.isReady(source.Node):
 		return nil
 	case source.Machine != "":
-		return s.block("Machine %s is not ready, and may still have the data; repair it, or give that data up with --overwrite --together", source.Machine)
+		return s.block("Machine %s is not ready, and may still have the data; repair it, move the volume, or give that data up with --overwrite --together",
+			source.Machine)
 	case slices.ContainsFunc(s.live.Nodes, func(node corev1.Node) bool { return hostOf(&node) == source.Host && s.isReady(node.Name) }):
 		return s.wait("waiting until Node %s has a Machine", source.Host)
 	}

@@ -72,6 +72,7 @@ func (s *state) copy() *plan.Decision {
 		s.record.Consistency = storagev1.ConsistencyCommands
 	}
 	s.freezeBesideJob()
+	s.freezeWithoutKubelet()
 	if !s.stopsPods() {
 		return s.advance(volumetasks.Finishing)
 	}
@@ -148,8 +149,9 @@ func (s *state) stop() *plan.Decision {
 	placed := where(s.users, isPlaced)
 	for _, pod := range placed {
 		switch overdue := pod.DeletionTimestamp != nil && s.Now.Sub(pod.DeletionTimestamp.Time) > startTimeout; {
-		case !s.isRestore() && !s.isReady(pod.Spec.NodeName):
-			return s.fail("Node %s is not ready, so Pod %s may still write", pod.Spec.NodeName, pod.Name)
+		case !s.isRestore() && !s.isReady(pod.Spec.NodeName) && s.record.Hold > 0:
+			return s.fail("Node %s has failed during the stop of Pod %s; try again", pod.Spec.NodeName, pod.Name)
+		case !s.isReady(pod.Spec.NodeName) && s.age() < startTimeout: // Kubernetes may have evicted it long ago
 		case overdue, lifecycle.Created(pod).Sub(s.record.Since) > time.Minute && pod.DeletionTimestamp == nil && s.record.Hold > 0,
 			lifecycle.Created(pod).Sub(s.record.Since) > startTimeout && s.liveVolume(s.record.Volumes[0]) == nil && !serves(pod):
 			return s.fail("Pod %s does not stay stopped; check its finalizers, its kubelet, and its scheduler", pod.Name)
@@ -160,13 +162,16 @@ func (s *state) stop() *plan.Decision {
 		return s.fail("a PodDisruptionBudget no longer allows the stop of its Pods")
 	}
 	if s.record.Hold == 0 {
-		return cmp.Or(s.detachAll("no Pod may start until the switch"), s.stopPods(placed, s.isRestore()), s.advance(volumetasks.Finishing))
+		if detaching := s.detachAll("no Pod may start until the switch"); detaching != nil {
+			return detaching
+		}
+		return cmp.Or(s.fence(placed), s.stopPods(placed, s.isRestore() || s.record.Fenced), s.advance(volumetasks.Finishing))
 	}
 	return cmp.Or(s.stopPods(placed, s.isRestore()), s.startBarePods(), s.advance(volumetasks.Finishing))
 }
 
 func (s *state) finish() *plan.Decision {
-	if decided := first(s.giveUp, s.keepHold, s.liftCordon, s.returnToStop); decided != nil {
+	if decided := first(s.giveUp, s.keepHold, s.liftCordon, s.returnToStop, s.tryOtherConsistency); decided != nil {
 		return decided
 	}
 	if !s.isRestore() {

@@ -91,7 +91,8 @@ func (s *state) targets() (names []string, refusal string) {
 	return nil, fmt.Sprintf("no Machine can take the volume (%s); add one with slipway scale", cmp.Or(plan.JoinFirst(reasons, 4, "; "), "there is no other"))
 }
 
-// taintDelay limits the wait for the node controller, which removes its taints some seconds after a Node has become ready.
+// taintDelay limits the wait for the controllers that remove their taints some seconds after a Node has become ready. Any controller can
+// have such a taint, so a lasting one delays a refusal by this time.
 const taintDelay = time.Minute
 
 // openingNode returns the Node of a candidate that is in this gap; empty if there is none.
@@ -101,9 +102,7 @@ func (s *state) openingNode() string {
 		isFresh := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
 			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue && s.Now.Sub(c.LastTransitionTime.Time).Abs() < taintDelay
 		})
-		if isFresh && slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
-			return slices.Contains([]string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable, clusterv1.NodeUninitializedTaint.Key}, taint.Key)
-		}) {
+		if isFresh && !node.Spec.Unschedulable && (untolerated(node, &corev1.Pod{}) != "" || s.cutOff(node.Name) != "") {
 			return node.Name
 		}
 	}
@@ -120,6 +119,8 @@ func (s *state) unfit(machine *clusterv1.Machine) string {
 		return "is being deleted or repaired"
 	case node == nil || !s.isReady(node.Name):
 		return "is not ready"
+	case s.cutOff(node.Name) != "":
+		return s.cutOff(node.Name)
 	case !volumetasks.HasAgent(machine):
 		return "is of another provider"
 	case hostOf(node) != s.placeOf(machine).Host || s.rival(s.placeOf(machine)) != "":

@@ -61,7 +61,7 @@ func TestTaskFromABackupOverwritesNothing(t *testing.T) {
 		{volumetasks.Finishing, oldCopy, false, "its next step is Switching", "its next step is Reverting"},
 		{volumetasks.Switching, oldCopy, false, "its claim gets the new copy", "its next step is Reverting"},
 		{volumetasks.Starting, newCopy, true, "checking the old copy", "checking the new copy"},
-		{volumetasks.Cleaning, newCopy, false, "checking the new copy", "without a new request; the unused copy stays"},
+		{volumetasks.Cleaning, newCopy, false, "saving the data that", "without a new request; the unused copy stays"},
 		{volumetasks.Reverting, newCopy, true, "a user has given the new copy up", "the unused copy stays"},
 	} {
 		s := overwriting(t, test.step, test.on)

@@ -4,7 +4,9 @@ package volumetask
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +17,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons/reach"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -141,6 +144,15 @@ func (s *state) liveClaim(v volumetasks.Volume) *corev1.PersistentVolumeClaim {
 
 func (s *state) isReady(name string) bool {
 	return conditions.NodeReady(named(s.live.Nodes, name))
+}
+
+// cutOff continues a sentence about a Node; empty unless its peers are known not to reach it.
+func (s *state) cutOff(name string) string {
+	isCutOff, why := reach.CutOff(cmp.Or(named(s.live.Nodes, name), &corev1.Node{}))
+	if !isCutOff {
+		return ""
+	}
+	return strings.TrimSuffix(fmt.Sprintf("is not reached by the other Nodes: %.300s", why), ": ")
 }
 
 // hasClaims is false if a user has deleted all claims of the task, or their namespace.

@@ -122,11 +122,16 @@ func (s *state) summary() string {
 		storagev1.Drill:   "The drill of " + s.spec.Claim + " has passed",
 		storagev1.Prune:   "Applied the retention to " + s.spec.Claim,
 	}[s.spec.Action]
+	if r.InsteadOf != "" {
+		text += fmt.Sprintf(" instead of %s, because Node %s was not ready", r.InsteadOf, r.Source.Node)
+	}
 	if len(r.Figures) > 0 {
 		text += ": " + strings.Join(r.Figures, ", ")
 	}
 	if r.Problem != "" {
 		text += "; but " + r.Problem
+	} else if r.OldSilent && !r.OldSaved {
+		text += fmt.Sprintf("; the replaced data is not saved, because Machine %s does not answer", r.Source.Machine)
 	}
 	return text
 }

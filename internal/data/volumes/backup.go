@@ -64,8 +64,8 @@ func (j *job) backup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.Verb, s.Tag, s.Last = "backup", "consistency="+string(j.Record.Consistency), j.Verb == volumetasks.LastPass
-	s.Stopped = s.Last && j.Record.Consistency == storagev1.ConsistencyStop
+	s.Verb, s.Tag, s.Last = "backup", "consistency="+string(j.Record.Consistency), j.Verb != volumetasks.FirstPass
+	s.Stopped, s.Fenced = s.Last && j.Record.Consistency == storagev1.ConsistencyStop, j.Record.Fenced
 	s.Container, s.Before, s.After = j.Container, j.Commands.Before, j.Commands.After
 	s.onReport = func(report protocol.VolumeReport) { j.progress(report.Done) }
 	frozen := j.Record.Consistency == storagev1.ConsistencyFreeze

@@ -20,12 +20,13 @@ func (j *job) drill(ctx context.Context) error {
 		return err
 	}
 	found, err := s.repositories[0].catalog(ctx, s.Password)
+	backups := volumetasks.WithoutReplaced(found.backups)
 	if err != nil {
 		return err
-	} else if len(found.backups) == 0 {
+	} else if len(backups) == 0 {
 		return fmt.Errorf("the claim %s has no backup; make one with: %s", j.Spec.Claim, j.command("backup"))
 	}
-	backup, machine := found.backups[0], j.Record.Source.Machine
+	backup, machine := backups[0], j.Record.Source.Machine
 	disk, err := j.measure(ctx, machine) // it also removes the copy of a killed drill
 	if err != nil {
 		return err

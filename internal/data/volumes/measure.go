@@ -78,6 +78,6 @@ func (j *job) findSizes(ctx context.Context) error {
 		}
 	}
 	report, err := j.measure(ctx, j.Record.Source.Machine, j.oldFolders()...)
-	j.result.Sizes = report.Sizes
+	j.result.Sizes, j.result.Silent = report.Sizes, isSilence(err)
 	return err
 }

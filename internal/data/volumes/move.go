@@ -68,7 +68,7 @@ func (j *job) transfer(ctx context.Context, source, target access.Node, v volume
 		}
 	}()
 	sent, err := j.run(ctx, source, session{
-		VolumeJob: protocol.VolumeJob{Verb: "send", Folders: []string{volumes.FolderOf(&v.Old)}, Last: last, Stopped: last, Seed: seed},
+		VolumeJob: protocol.VolumeJob{Verb: "send", Folders: []string{volumes.FolderOf(&v.Old)}, Last: last, Stopped: last, Fenced: j.Record.Fenced, Seed: seed},
 		onReport:  func(report protocol.VolumeReport) { j.progress(before + report.Done) },
 		address: func() string {
 			<-starting.Done()

@@ -121,6 +121,10 @@ func (j *job) work(ctx context.Context) error {
 		return j.prepare(ctx)
 	case volumetasks.Survey:
 		return j.survey(ctx)
+	case volumetasks.Fence:
+		return j.fence(ctx)
+	case volumetasks.SaveOld:
+		return j.saveOld(ctx)
 	case volumetasks.ConfirmOld:
 		return j.confirm(ctx, j.Record.Source.Machine, j.oldFolders())
 	case volumetasks.ConfirmNew:

@@ -67,7 +67,8 @@ func (j *job) outage() time.Duration {
 	switch backup := j.Spec.Action == storagev1.Backup; {
 	case backup && j.Verb == volumetasks.Prepare:
 		return 10 * time.Second
-	case j.Verb == volumetasks.Prepare, backup && j.Verb == volumetasks.LastPass && j.Record.Consistency == storagev1.ConsistencyStop:
+	case j.Verb == volumetasks.Prepare, j.Verb == volumetasks.SaveOld,
+		backup && j.Verb == volumetasks.LastPass && j.Record.Consistency == storagev1.ConsistencyStop:
 		return time.Minute
 	}
 	return 10 * time.Minute

@@ -18,7 +18,7 @@ import (
 
 const (
 	// NotesAnnotation on a Machine states whether its volumes may move, and their sizes, Pods and last backups, as JSON. The controllers write it
-	// while a VolumePolicy applies, or a folder is missing.
+	// while a VolumePolicy applies, a folder is missing, or its Node has failed.
 	NotesAnnotation = "storage.slipway.dev/volumes"
 	// MovingReason is the reason of a deleted Machine that waits for the moves of its volumes.
 	MovingReason = "MovingVolumes"
@@ -30,7 +30,19 @@ const (
 type Notes struct {
 	Moves  bool            `json:"moves,omitempty"`
 	Claims map[string]Note `json:"claims,omitempty"`
+	// Disk is set while the Node of a Machine with volumes has failed.
+	Disk Disk `json:"disk,omitempty"`
 }
+
+// Disk states whether the agent of a Machine finds its volumes.
+type Disk string
+
+// The values of Disk.
+const (
+	DiskUnchecked Disk = "Unchecked"
+	DiskReadable  Disk = "Readable"
+	DiskSilent    Disk = "Silent"
+)
 
 // Valid implements records.Record.
 func (Notes) Valid() bool { return true }
@@ -87,7 +99,7 @@ func HasCopy(machine *clusterv1.Machine) bool {
 
 // Movable reports whether all volumes that hold a Machine will move when it is deleted.
 func Movable(machine *clusterv1.Machine) bool {
-	if !NotesOf(machine).Moves || !Answers(machine) {
+	if !NotesOf(machine).Moves || !Readable(machine) {
 		return false
 	}
 	list := AtRisk(machine)
@@ -98,6 +110,11 @@ func Movable(machine *clusterv1.Machine) bool {
 func Answers(machine *clusterv1.Machine) bool {
 	node := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition)
 	return node == nil || node.Status == metav1.ConditionTrue || node.Reason == clusterv1.ConnectionDownReason || node.Reason == clusterv1.InspectionFailedReason
+}
+
+// Readable reports whether the volumes of a Machine can be copied, which needs its agent and not its Node.
+func Readable(machine *clusterv1.Machine) bool {
+	return Answers(machine) || NotesOf(machine).Disk == DiskReadable
 }
 
 // Pinned is Held for the owners in a rollout or a scale-down. They may delete a Movable Machine, which keeps its host until it is not Held.

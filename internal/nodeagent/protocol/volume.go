@@ -40,11 +40,15 @@ const (
 
 // VolumeJob is the work of one command.
 type VolumeJob struct {
-	// Verb is measure, confirm, find, send, receive, remove, backup, check, prune, drill or restore.
+	// Verb is measure, confirm, find, fence, send, receive, remove, backup, check, prune, drill or restore.
 	Verb    string
 	Folders []string
 	// Last completes a copy. Stopped requires that no Pod has a folder mounted.
 	Last, Stopped bool
+	// Fenced lets Stopped pass over the mounts that the kubelet has left, because it does not work. No container uses them after a fence.
+	Fenced bool
+	// Grace is the time that a fence gives containers to end by themselves.
+	Grace time.Duration
 	// Address is that of the receiver, and for the sender includes the port. Both derive one key from Seed.
 	Address string
 	Seed    []byte

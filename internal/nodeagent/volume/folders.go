@@ -55,13 +55,25 @@ func (s *session) checkUnused() error {
 		}
 		mounts, _ := os.ReadFile(process + "/mountinfo")
 		seen[namespace] = len(mounts) > 0
-		for _, folder := range s.Folders {
-			if name := "/" + filepath.Base(folder); bytes.Contains(mounts, []byte(name+" ")) || bytes.Contains(mounts, []byte(name+"/")) {
-				return fmt.Errorf("process %s still has %s mounted; stop it, or check the kubelet", filepath.Base(process), folder)
-			}
+		if folder := s.mountedIn(mounts); folder != "" {
+			return fmt.Errorf("process %s still has %s mounted; stop it, or check the kubelet", filepath.Base(process), folder)
 		}
 	}
 	return err
+}
+
+// mountedIn returns a folder of the job that a mountinfo has; empty if there is none.
+func (s *session) mountedIn(mounts []byte) string {
+	for line := range bytes.Lines(mounts) {
+		for _, folder := range s.Folders {
+			name := "/" + filepath.Base(folder)
+			hasFolder := bytes.Contains(line, []byte(name+" ")) || bytes.Contains(line, []byte(name+"/"))
+			if hasFolder && (!s.Fenced || !kubeletMount.Match(line)) {
+				return folder
+			}
+		}
+	}
+	return ""
 }
 
 // lock creates a folder, and waits for the end of an earlier job in it.

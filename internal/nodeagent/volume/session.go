@@ -117,7 +117,7 @@ func (s *session) work(ctx context.Context) error {
 	}
 	do := map[string]func(context.Context) error{
 		"measure": s.measure, "confirm": s.confirm, "find": s.find, "send": s.send, "receive": s.receive, "remove": s.remove,
-		"backup": s.backup, "check": s.check, "prune": s.prune, "restore": s.restore, "drill": s.drill,
+		"backup": s.backup, "check": s.check, "prune": s.prune, "restore": s.restore, "drill": s.drill, "fence": s.fence,
 	}[s.Verb]
 	if do == nil || len(s.Folders) == 0 && s.Verb != "measure" {
 		return fmt.Errorf("the job %q is unknown or incomplete", s.Verb)

@@ -59,6 +59,15 @@ func TestPlanNamesAnEmptiedVolumeWithoutFailing(t *testing.T) {
 	}
 }
 
+func TestReplacedDataIsNoDefault(t *testing.T) {
+	list := backups("a4? b4? a3")
+	list[0].Replaced, list[1].Replaced = true, true
+	r := Tasks{Cluster: demo}.planRestore(list, nil, Selection{Pattern: "shop/*"})
+	if _, found := volumetasks.Default(list, "shop/b"); found || names(r.Groups) != "a3" || len(r.Notes) > 0 {
+		t.Errorf("got %s and %q; shop/b has a default: %t", names(r.Groups), r.Notes, found)
+	}
+}
+
 // The application of c starts between the plan and its task.
 func TestEachClaimIsRestoredOrNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

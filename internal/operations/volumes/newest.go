@@ -18,7 +18,7 @@ const emptyBytes = 4096
 // Newest returns the newest backup of each claim, in the groups that were saved together, newest first. It passes over provisional
 // backups, over the ones that earlier versions have made of empty volumes after a loss, and over incomplete groups.
 func Newest(list []volumetasks.Backup) (groups [][]volumetasks.Backup) {
-	list = slices.Clone(list)
+	list = volumetasks.WithoutReplaced(list)
 	slices.SortStableFunc(list, func(a, b volumetasks.Backup) int {
 		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Claim, b.Claim))
 	})

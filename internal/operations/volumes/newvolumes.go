@@ -59,7 +59,7 @@ func (t Tasks) NewVolumeError(claims []string, b volumetasks.Backup, fromCluster
 // passedOver is empty unless the claim of a backup has a newer, provisional one. That has the latest writes if the new volume was intended.
 func (t Tasks) passedOver(list []volumetasks.Backup, b volumetasks.Backup, fromCluster string) string {
 	at := slices.IndexFunc(list, func(other volumetasks.Backup) bool {
-		return other.Claim == b.Claim && other.Provisional && other.Time.After(b.Time)
+		return other.Claim == b.Claim && other.Provisional && !other.Replaced && other.Time.After(b.Time)
 	})
 	if at < 0 {
 		return ""

@@ -42,7 +42,9 @@ const (
 	Emptied State = "emptied"
 )
 
-func (s State) keepsData() bool { return s == HasData || s == NewVolume || s == Emptied || s == Unreachable }
+func (s State) keepsData() bool {
+	return s == HasData || s == NewVolume || s == Emptied || s == Unreachable
+}
 
 // IsLost reports whether a claim has a volume whose data was seen to be gone.
 func (s State) IsLost() bool { return s == NoMachine || s == NoFolder }
@@ -91,6 +93,7 @@ func (t Tasks) PlanRestore(ctx context.Context, workload client.Reader, wanted S
 	if err != nil {
 		return Restore{}, err
 	}
+	list = volumetasks.WithoutReplaced(list)
 	if !wanted.Missing && !slices.ContainsFunc(Claims(list), wanted.matches) {
 		return Restore{}, fmt.Errorf("no claim with a backup matches %s; see: %s", wanted.Pattern, backupsCommand(from))
 	}
@@ -203,8 +206,8 @@ func (t Tasks) planGroup(r *Restore, group []volumetasks.Backup, wanted Selectio
 	case len(fresh) > 0:
 		r.Refusals = append(r.Refusals, t.NewVolumeError(fresh, group[0], wanted.FromCluster))
 	case r.StateOf(kept[0]) == Unreachable:
-		r.Refusals = append(r.Refusals, fmt.Errorf("the machine of %s is not ready, and may still have the data. To give that up, run: %s",
-			strings.Join(kept, ", "), overwrite))
+		r.Refusals = append(r.Refusals, fmt.Errorf("the machine of %s is not ready, and may still have the data. If it answers, `%s` keeps that. "+
+			"To give it up, run: %s", strings.Join(kept, ", "), t.command("move", kept[0]), overwrite))
 	case len(emptied) > 0:
 		r.Notes = append(r.Notes, t.emptiedNote(kept, emptied, group[0], wanted.FromCluster))
 	case !wanted.Missing:

@@ -74,6 +74,14 @@ var transferMutants = []Mutant{
 		New:         `return pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil`,
 	},
 	{
+		Name: "move-without-a-fence", Invariant: "a claim has one writer",
+		Scenario:    "tasks need no kubelet",
+		Description: "a task takes a deleted Pod of a silent kubelet for a stopped one",
+		File:        "internal/controllers/volumetask/plan_steps.go",
+		Old:         "s.fence(placed), ",
+		New:         "",
+	},
+	{
 		Name: "hold-without-deadline", Invariant: "stopped Pods return without the controllers",
 		Scenario:    "the controllers vanish during stops",
 		Description: "the hold of stopped Pods outlasts the controllers",

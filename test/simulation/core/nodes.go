@@ -179,6 +179,9 @@ func (c *WorkloadCluster) SetRunning(i *Instance, on bool) {
 	sim.After(40*time.Second, func() { c.CheckSilentNode(i) })
 }
 
+// SilenceKubelet makes the status of a Node Unknown while its host runs. StartKubelet ends that.
+func (c *WorkloadCluster) SilenceKubelet(i *Instance) { c.setNodeStatus(i, "Unknown") }
+
 // CheckSilentNode handles the Node of a stopped host as Kubernetes does: its status becomes Unknown.
 // It is deleted once the cloud has terminated the instance and the Machine is gone. Until then, the
 // Machine controller has had time to delete it.

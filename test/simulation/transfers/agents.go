@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
@@ -55,13 +56,25 @@ func (a *agents) Operate(_ context.Context, operation plan.Operation) error {
 	a.jobs[work.Owner] = job
 	a.sim.After(job.Took, func() {
 		controller := "volumepolicy"
-		if work.Verb != volumetasks.Survey && a.jobs[work.Owner] == job {
+		if work.Verb == volumetasks.Survey {
+			job.Usage = a.survey(work.Machines)
+		} else if a.jobs[work.Owner] == job {
 			controller, job.Err = "volumetask", a.work(work, &job.Result)
 		}
 		if job.Running, job.Ended = false, a.process.LocalNow(); !a.process.Dead {
 			a.process.Wake(controller, types.NamespacedName{Namespace: work.Owner.Namespace, Name: work.Owner.Name})
 		}
 	})
+	return nil
+}
+
+// survey finds the volume of the claim if its machine answers.
+func (a *agents) survey(machines []string) map[string]volumes.Usage {
+	for _, volume := range a.volumes() {
+		if host := placeOf(&volume).host; volume.Name == volumeName && slices.Contains(machines, host) && a.instance(host).Running {
+			return map[string]volumes.Usage{volumeName: {}}
+		}
+	}
 	return nil
 }
 
@@ -75,14 +88,22 @@ func (a *agents) work(work volumetasks.Run, result *volumetasks.Result) (problem
 		}
 		next.host = work.Machines[at]
 	}
-	onlyOld := work.Verb == volumetasks.RemoveOld || work.Verb == volumetasks.ConfirmOld
+	onlyOld := slices.Contains([]volumetasks.Verb{volumetasks.RemoveOld, volumetasks.ConfirmOld, volumetasks.Fence, volumetasks.SaveOld}, work.Verb)
 	needsOld := onlyOld || !restores && work.Verb != volumetasks.RemoveNew && work.Verb != volumetasks.ConfirmNew
 	needsNext := next.host != "" && !onlyOld
 	*result = volumetasks.Result{Sizes: []int64{1 << 20}, Machine: next.host}
 	switch {
 	case needsOld && !a.instance(old.host).Running, needsNext && !a.instance(next.host).Running:
+		result.Silent = needsOld && !a.instance(old.host).Running
 		return "a machine does not answer"
+	case work.Verb == volumetasks.Fence:
+		a.fence(old)
+	case work.Verb == volumetasks.SaveOld:
+		cmp.Or(a.folders[old], &folder{}).saved = true
 	case work.Verb == volumetasks.RemoveOld:
+		if data := a.folders[old]; restores && data != nil && !data.saved {
+			a.sim.ReportViolation(invariantSaved, "the task removes %v without a backup", old)
+		}
 		a.remove(old)
 	case work.Verb == volumetasks.RemoveNew:
 		a.remove(next)

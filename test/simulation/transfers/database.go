@@ -94,7 +94,7 @@ func (r *run) tick(cached place) {
 		switch at := placeOf(&volume); {
 		case volume.Name == volumeName:
 			live = at
-		case volume.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete && (r.instance(at.host).Running || r.folders[at] == nil):
+		case volume.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete && (r.hasKubelet(at.host) || r.folders[at] == nil):
 			r.removeVolume(&volume)
 		}
 	}
@@ -138,7 +138,8 @@ func (r *run) runPod(cached, live place) {
 		pod := c.Store.Typed(object).(*corev1.Pod)
 		at, host := slices.IndexFunc(r.containers, func(c *container) bool { return c.pod == pod.UID }), r.instance(pod.Spec.NodeName)
 		switch wanted = wanted && pod.DeletionTimestamp != nil; {
-		case pod.DeletionTimestamp != nil && at >= 0:
+		case host.Name == r.silent && r.silent != "" && (pod.DeletionTimestamp == nil || r.sim.Now.Sub(pod.DeletionTimestamp.Time) < 90*time.Second):
+		case pod.DeletionTimestamp != nil && at >= 0 && host.Name != r.silent:
 			r.containers[at].ends = cmp.Or(r.containers[at].ends, r.sim.Now.Add(r.sim.RandomDuration(time.Second, 8*time.Second)))
 			if r.cancelsStop {
 				r.cancelsStop = false
@@ -154,7 +155,8 @@ func (r *run) runPod(cached, live place) {
 			})
 		}
 	}
-	if host := r.instance(cached.host); !r.runHolds()[cached.host] && wanted && host.Running && c.Node(host) != nil && !core.IsCordoned(c.Node(host)) {
+	node := c.Node(r.instance(cached.host))
+	if !r.runHolds()[cached.host] && wanted && r.hasKubelet(cached.host) && node != nil && !core.IsCordoned(node) {
 		r.createPod(cached.host)
 	}
 }
@@ -170,11 +172,11 @@ func (r *run) runHolds() map[string]bool {
 		deadline := pod.CreationTimestamp.Add(time.Duration(*pod.Spec.ActiveDeadlineSeconds) * time.Second)
 		switch {
 		case pod.Status.Phase == corev1.PodFailed:
-		case r.sim.Now.After(deadline) && r.instance(pod.Spec.NodeName).Running:
+		case r.sim.Now.After(deadline) && r.hasKubelet(pod.Spec.NodeName):
 			r.sim.Logf("the hold %s expires", pod.Name)
 			store.MustModify(object, "status", func(content map[string]any) { content["status"] = map[string]any{"phase": "Failed"} })
 		default:
-			if held[pod.Spec.NodeName] = true; pod.Status.StartTime == nil && r.instance(pod.Spec.NodeName).Running {
+			if held[pod.Spec.NodeName] = true; pod.Status.StartTime == nil && r.hasKubelet(pod.Spec.NodeName) {
 				store.MustModify(object, "status", func(content map[string]any) {
 					content["status"] = map[string]any{"startTime": r.sim.Now.UTC().Format(time.RFC3339)}
 				})

@@ -27,6 +27,7 @@ const (
 	invariantOneWriter = "a claim has one writer"
 	invariantWholeCopy = "a claim has a whole copy"
 	invariantBound     = "a claim stays bound until a switch"
+	invariantSaved     = "a restore saves the data that it replaces"
 	invariantReturn    = "stopped Pods return without the controllers"
 )
 
@@ -35,6 +36,7 @@ const (
 	MoveStep       = "the user moves the volume"
 	KillStep       = "a step of a task will meet a kill"
 	absenceStep    = "the controllers will vanish during a stop"
+	KubeletStep    = "the kubelet of the database falls silent"
 	backupStep     = "the user saves the volume"
 	restoreStep    = "the user restores the volume"
 	cancelStep     = "the user cancels the tasks"
@@ -57,6 +59,7 @@ var steps = map[string]core.StepType{
 	MoveStep: asking(storagev1.Move), backupStep: asking(storagev1.Backup), restoreStep: asking(storagev1.Restore),
 	KillStep:       {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).kill = &step }},
 	absenceStep:    {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).absence = &step }},
+	KubeletStep:    {Do: func(sim *core.Simulation, step core.Step) { core.StateOf[run](sim).silenceKubelet(step.Duration) }},
 	cancelStep:     {Do: func(sim *core.Simulation, _ core.Step) { core.StateOf[run](sim).cancel() }},
 	cancelStopStep: {Do: func(sim *core.Simulation, _ core.Step) { core.StateOf[run](sim).cancelsStop = true }},
 }
@@ -76,6 +79,11 @@ var scenarios = map[string]core.Scenario{
 	"stops are canceled": {DrawSeed: 0x5ad3e8126f90c47b, Start: core.Small, Steps: []core.Step{
 		core.At(59, cancelStopStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(199, cancelStopStep, 0, 0), core.At(200, backupStep, 0, 0),
 		core.At(339, cancelStopStep, 0, 0), core.At(340, restoreStep, 0, 0), core.At(480, backupStep, 0, 0),
+	}},
+	"tasks need no kubelet": {DrawSeed: 0x71d09c4be2a6f583, Start: core.Small, Steps: []core.Step{
+		core.At(60, KubeletStep, 4*time.Minute, 0), core.At(105, backupStep, 0, 0), core.At(120, MoveStep, 0, 0),
+		core.At(600, KubeletStep, 4*time.Minute, 0), core.At(645, restoreStep, 0, 0),
+		core.At(1200, KubeletStep, 4*time.Minute, 0), core.At(1201, MoveStep, 0, 0),
 	}},
 	"tasks meet": {DrawSeed: 0x39e5b7400c8ad16f, Start: core.Small, Steps: []core.Step{
 		core.At(60, MoveStep, 0, 0), core.At(60, backupStep, 0, 0), core.At(60, MoveStep, 0, 0), core.At(61, restoreStep, 0, 0),

@@ -32,6 +32,8 @@ type folder struct {
 	rows int
 	// complete is false until the last pass, and givenUp true if the user has consented to its loss.
 	complete, givenUp bool
+	// saved is true once a restore has made a backup of it.
+	saved bool
 }
 
 // run is the additional state of these runs.
@@ -45,6 +47,8 @@ type run struct {
 	tasks         int
 	kill, absence *core.Step
 	cancelsStop   bool
+	// silent is a host that runs, and whose kubelet hears nothing.
+	silent string
 }
 
 func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []core.Step) {

@@ -48,6 +48,14 @@ type Backup struct {
 	// has accepted that for this volume.
 	Emptied    bool `json:"emptied,omitempty"`
 	MayBeEmpty bool `json:"mayBeEmpty,omitempty"`
+	// Replaced is true for the data that a restore has replaced. Only its ID selects it. It is provisional too, so that earlier versions
+	// pass it over, and so that it proves nothing about its volume.
+	Replaced bool `json:"replaced,omitempty"`
+}
+
+// WithoutReplaced returns the backups from which a restore may choose by itself.
+func WithoutReplaced(list []Backup) []Backup {
+	return slices.DeleteFunc(slices.Clone(list), func(b Backup) bool { return b.Replaced })
 }
 
 // Metadata has the labels and annotations that users and their tools have given a claim.

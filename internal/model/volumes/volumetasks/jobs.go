@@ -27,6 +27,10 @@ const (
 	Prepare   Verb = "prepare"
 	FirstPass Verb = "run the first pass"
 	LastPass  Verb = "run the last pass"
+	// Fence ends the containers that use the old folders, on a source whose Node is not ready.
+	Fence Verb = "stop the containers"
+	// SaveOld makes a backup of the old folders of a restore, and verifies and lists it.
+	SaveOld Verb = "save the old copy"
 	// ConfirmOld and ConfirmNew look at a copy before the other one is given up.
 	ConfirmOld Verb = "confirm the old copy"
 	ConfirmNew Verb = "confirm the new copy"
@@ -65,6 +69,9 @@ type Run struct {
 	// FreezeFor is the longest pause of the consistency Freeze. FreezeLimit names its source, such as a probe.
 	FreezeFor   time.Duration
 	FreezeLimit string
+	// Grace is the time that a Fence gives containers. Unready is true if the Node of the source is not ready.
+	Grace   time.Duration
+	Unready bool
 }
 
 // Target implements plan.Operation.
@@ -98,8 +105,10 @@ type Result struct {
 	With []Backup
 	// WithData is a claim whose folder a restore of missing ones has found.
 	WithData string
-	Sent     int64
-	Backups  []string
+	// Silent is true if the job has failed because the source does not answer.
+	Silent  bool
+	Sent    int64
+	Backups []string
 	// Saved is the time of a backup's data; zero for the start of the job.
 	Saved time.Time
 	// Files counts the files in each of the Backups, if the agent does.

@@ -31,11 +31,12 @@ func AcceptCommand(namespace, cluster, claim string) string {
 	return Command("backup", namespace, cluster, claim) + " --" + AcceptFlag
 }
 
-// Default returns the backup that a restore of a claim takes unless it names one: the newest that is not provisional, or else the newest.
+// Default returns the backup that a restore of a claim takes unless it names one: the newest that is not provisional, or else the newest
+// that no restore has replaced.
 func Default(list []Backup, claim string) (none Backup, found bool) {
 	at := slices.IndexFunc(list, func(b Backup) bool { return b.Claim == claim && !b.Provisional })
 	if at < 0 {
-		at = slices.IndexFunc(list, func(b Backup) bool { return b.Claim == claim })
+		at = slices.IndexFunc(list, func(b Backup) bool { return b.Claim == claim && !b.Replaced })
 	}
 	if at < 0 {
 		return none, false

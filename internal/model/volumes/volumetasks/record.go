@@ -89,6 +89,8 @@ type Record struct {
 	Target Place `json:"target,omitzero"`
 
 	Consistency storagev1.Consistency `json:"consistency,omitempty"`
+	// InsteadOf is the consistency that a freeze replaces, because the Node of the source is not ready.
+	InsteadOf storagev1.Consistency `json:"insteadOf,omitempty"`
 	// Job names the owner of a Pod for whose end a scheduled backup has waited in vain, and which it freezes or stops. FreezeProblem is
 	// the cause of the last of its FailedFreezes.
 	Job           string `json:"job,omitempty"`
@@ -109,6 +111,12 @@ type Record struct {
 	// for a source that does not run, and in the records of earlier versions.
 	Hold int       `json:"hold,omitempty"`
 	Held time.Time `json:"held,omitzero"`
+	// Fenced is true once the agent of a source that is not ready has ended the containers. Unfenced is true if a restore continues without that.
+	Fenced   bool `json:"fenced,omitempty"`
+	Unfenced bool `json:"unfenced,omitempty"`
+	// OldSaved is true once a restore has saved the data that it replaces, and OldSilent if the source did not answer for that.
+	OldSaved  bool `json:"oldSaved,omitempty"`
+	OldSilent bool `json:"oldSilent,omitempty"`
 	// Detached is true from the step Switching on, and Switched once Pods may have used the new copy.
 	Detached bool `json:"detached,omitempty"`
 	Switched bool `json:"switched,omitempty"`

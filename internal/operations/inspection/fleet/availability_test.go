@@ -10,6 +10,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -51,6 +53,38 @@ func TestClaimsOfDeadHostReturnTogether(t *testing.T) {
 	if got := fmt.Sprint(why.Commands); strings.Count(got, "volume restore") != 2 ||
 		!strings.Contains(got, "restore shop/data --cluster demo --from d --overwrite --together") || !strings.Contains(got, "--from l --overwrite lose") {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestHostThatAnswersKeepsItsData(t *testing.T) {
+	record := volumes.Encode("a", []volumes.Volume{{Name: "1", Claim: "shop/data"}})
+	for disk, want := range map[volumes.Disk]string{
+		volumes.DiskReadable:  "[slipway volume move shop/data --cluster demo cure slipway volume backup shop/data --cluster demo cure]",
+		volumes.DiskUnchecked: "[]",
+		volumes.DiskSilent:    "[slipway volume restore shop/data --cluster demo --from d --overwrite lose-data]",
+	} {
+		why := threeHosts(t, "Machine/a NodeReady Unknown NodeReadyUnknown", "Cluster/demo VolumeBackupsCurrent True VolumesSaved",
+			"Machine/b NodeReady True NodeReady", "Machine/a @"+volumes.RecordAnnotation+" "+record,
+			"Machine/a @"+volumes.NotesAnnotation+` {"disk":"`+string(disk)+`","claims":{"shop/data":{"backup":"d","saved":"2026-11-26T03:00:00Z"}}}`).why()
+		var got []string
+		for _, command := range why.Commands {
+			if strings.HasPrefix(command.Command, "slipway volume ") {
+				got = append(got, command.Command+" "+string(command.Effect))
+			}
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("%s: got %+v", disk, why.Commands)
+		}
+	}
+}
+
+func TestMovePrecedesARepairThatHasFailed(t *testing.T) {
+	failed := records.Encode(healing.Record{ID: 1, Step: healing.Failed, Since: time.Now().AddDate(1, 0, 0)})
+	why := threeHosts(t, "Machine/a NodeReady Unknown NodeReadyUnknown", "Machine/b NodeReady True NodeReady", "Machine/a @"+healing.RecordAnnotation+" "+failed,
+		"Machine/a @"+volumes.RecordAnnotation+" "+volumes.Encode("a", []volumes.Volume{{Name: "1", Claim: "shop/data"}}),
+		"Machine/a @"+volumes.NotesAnnotation+` {"disk":"Readable"}`).why()
+	if why.Commands[0].Command != "slipway volume move shop/data --cluster demo" {
+		t.Errorf("got %+v", why.Commands)
 	}
 }
 

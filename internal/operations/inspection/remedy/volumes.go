@@ -133,10 +133,14 @@ func (a Advisor) moves(machine *clusterv1.Machine) []Suggestion {
 }
 
 // withBackups offers the newest backups of a dead machine's volumes: after the ways to repair it, and before the ways that give the data up.
+// While the machine answers, its own data is newer.
 func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Suggestion {
 	machine := cmp.Or(diagnosis.FailedMachine(a.Tree, cause), diagnosis.HeldMachine(a.Tree, cause))
 	if machine == nil || volumes.Answers(machine) {
 		return steps
+	}
+	if disk := volumes.NotesOf(machine).Disk; disk == volumes.DiskReadable || disk == volumes.DiskUnchecked {
+		return a.withRescue(machine, steps)
 	}
 	var offers []Suggestion
 	notes := goodBackups(machine)

@@ -76,6 +76,7 @@ func (p *Plan) planClaims(ctx context.Context) error {
 	}
 	// The store may be out of reach, which matters only if a claim lacks its data.
 	backups, _, err := recovery.VolumeBackups(ctx, p.Tasks.Client, p.Tasks.Cluster)
+	backups = volumetasks.WithoutReplaced(backups)
 	p.findNewer(whole, backups, facts)
 	lacking := p.findLacking(backups, facts)
 	isUnknown := func(o *object) bool { return o.state == missing && o.claim.saved.Name == "" }
