@@ -127,6 +127,12 @@ func TestRestoreSavesWhatItReplaces(t *testing.T) {
 	r.live.Volumes[1].Annotations = nil
 	ready := r.live.Nodes[0].Status.Conditions
 	r.runJob(t, volumetasks.SaveOld, "the store is full")
+	r.expect(t, "the unused copy stays") // no attempt helps without a policy
+	r.Policy = &storagev1.VolumePolicy{Spec: storagev1.VolumePolicySpec{Backups: &storagev1.Backups{}}}
+	r.expect(t, "Waiting the replaced data is not saved yet")
+	r.Now = r.Now.Add(savePause)
+	r.expect(t, string(volumetasks.SaveOld))
+	r.Now = r.Now.Add(time.Minute)
 	r.expect(t, "could not be saved: the store is full; the unused copy stays")
 	failSource(r.live)
 	r.expect(t, "the unused copy stays")
