@@ -23,9 +23,18 @@ const ConfigMapKey = "network.yaml"
 //go:embed network.yaml
 var manifest string
 
+//go:embed reach.yaml
+var reachManifest string
+
+// ReachName is the name of the objects that let each agent exclude its own Node.
+const ReachName = "slipway-network-reach"
+
 // Manifest returns the objects of the pod network as a multi-document YAML. It is the same for all
 // clusters; the agent detects the differences between nodes.
-func Manifest() string { return WithStartupProbe(manifest) }
+func Manifest() string { return WithoutReach() + "---\n" + reachManifest }
+
+// WithoutReach returns the Manifest of the ConfigMaps that were created without the objects named ReachName.
+func WithoutReach() string { return WithStartupProbe(manifest) }
 
 // WithoutStartupProbe returns the Manifest of the ConfigMaps that were created without that probe.
 func WithoutStartupProbe() string { return manifest }

@@ -42,6 +42,11 @@ type agent struct {
 
 	encryption encryptor
 
+	reach    reachJudge
+	recheck  *time.Timer // for the judge's next step
+	apiTrial *apiTrial
+	reporter *reachReporter
+
 	waitingSince   time.Time       // start of the wait; zero if this node has a pod CIDR
 	waitingLogged  time.Time       // time of the last log entry about the wait
 	loggedProblems map[string]bool // current problems, which have been logged
@@ -59,6 +64,9 @@ func (a *agent) run(ctx context.Context, trigger <-chan struct{}) error {
 	go (&proxyKeeper{log: a.log}).run(ctx)
 	if checks := newChecker(os.Getenv); checks != nil {
 		go checks.run(ctx, a.log, a.policies, a.health.report)
+		if !hasConflist(a.confDir) {
+			a.apiTrial = startAPITrial(ctx, checks, a.prober.changed.send)
+		}
 	}
 	damaged := newWakeup()
 	if err := errors.Join(watchDamage(ctx, damaged.send), watchFiles(ctx, a.confDir, damaged.send)); err != nil {
@@ -170,11 +178,20 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 		a.log.Info("route changed", "change", c.String())
 	}
 	problems = slices.Concat(problems, plan.Problems, encrypted.Problems, a.prober.problems(a.settings.Port))
+	var reach reachVerdict
+	hasNetwork := len(self.PodCIDRs) > 0 && (encrypted.Err == nil || hasConflist(a.confDir))
+	if hasNetwork {
+		reach = a.judgeReach(self, nodes)
+	}
+	if reach.outage != "" {
+		problems = append(problems, reach.outage)
+	}
+	result.Outage, result.Suspicion = cmp.Or(result.Outage, reach.outage), reach.suspicion
 	a.logProblems(problems)
 	result.Problems, result.Silent = len(problems), encrypted.Silent
 	gate, unenforced := a.policies.status()
 	// A new node must not become Ready while its Pods would reach no others.
-	if len(self.PodCIDRs) > 0 && (encrypted.Err == nil || hasConflist(a.confDir)) {
+	if hasNetwork && !reach.held {
 		// The gate of the policies opens after that of the encryption, so it serves both.
 		if err := a.writeCNIConfiguration(self, cmp.Or(encrypted.MTU, tunnels.MTU), cmp.Or(gate, encrypted.Gate), result); err != nil {
 			return errors.Join(err, refused)

@@ -32,6 +32,7 @@ type sizePath struct {
 	pair
 	key         wireGuardKey // a new one is tried at once
 	limit, size int
+	used        bool // by Pods
 
 	asked, heard    bool
 	largest         int // answered in the current round
@@ -109,7 +110,7 @@ func (p *sizeProber) follow(plan encryptionPlan, link, mtu int, installed map[ne
 				way.size = min(size, limit)
 			}
 		}
-		p.paths[peer.sizeAddress()] = way
+		p.paths[peer.sizeAddress()], way.used = way, peer.Used
 	}
 	if p.own == plan.Own.sizeAddress() {
 		return nil
@@ -148,6 +149,17 @@ func (p *sizeProber) unanswered() (problems []string, all bool) {
 		}
 	}
 	return problems, all
+}
+
+func (p *sizeProber) contacts() (contacts []contact) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, way := range p.paths {
+		if way.used {
+			contacts = append(contacts, contact{way.other.Name, way.own.Address, way.other.Address, wireGuardPort, way.answers()})
+		}
+	}
+	return contacts
 }
 
 func (p *sizeProber) serve(socket *net.UDPConn) {

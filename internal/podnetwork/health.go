@@ -25,6 +25,7 @@ type reconcileResult struct {
 	Err            error
 	Outage         string // a fault of the node that the agent cannot repair
 	Silent         string // a node that does not answer through WireGuard, which may explain a failed check
+	Suspicion      string // the recent loss of all peers, which explains a failed check
 }
 
 // health serves /healthz (the agent reconciles), /readyz (the network of this node is complete and works) and
@@ -70,6 +71,9 @@ func (h *health) report(problem string) {
 }
 
 func (h *health) outage() string {
+	if h.failedCheck != "" && h.totals.Suspicion != "" {
+		return cmp.Or(h.totals.Outage, h.totals.Suspicion)
+	}
 	if h.totals.Outage == "" && h.failedCheck != "" && h.totals.Silent != "" {
 		return h.failedCheck + " (" + h.totals.Silent + ")"
 	}

@@ -6,6 +6,7 @@
 // slipway-network, slipway-tunnel and slipway-policies. The reference CNI plugins connect the pods.
 // The agent restores lost rules and routes of these plugins and of kube-proxy, and is not ready while Services or DNS fail on its node.
 // With --encryption it owns the device slipway-wg, the table slipway-encryption and routing rules, and writes one annotation of its Node.
+// A new node gets the CNI configuration only after it has reached another. With the right to, the agent keeps its Node's condition NetworkUnavailable.
 //
 // It needs the host's network, the capability NET_ADMIN, write access to the CNI configuration
 // directory, and a service account that can get, list and watch nodes. With --network-policies it also
@@ -154,6 +155,7 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 		return nil // stopped before the API server responded
 	}
 	a.encryption.publish = startPublisher(ctx, client, log)
+	a.reporter = startReporter(ctx, client, log)
 	if a.policies, err = startEnforcer(ctx, o, client, store, log, trigger.send); err != nil {
 		return err
 	}

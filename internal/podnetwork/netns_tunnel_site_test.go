@@ -104,7 +104,12 @@ done`, n, subnet, bits)
 }
 
 // runAgent starts or restarts an agent with the only capability of its manifest, and returns the CNI configuration of its first pass.
-func (s *site) runAgent(n int, env ...string) (configuration string) {
+func (s *site) runAgent(n int, env ...string) string {
+	s.startAgent(n, env...)
+	return s.awaitConfiguration()
+}
+
+func (s *site) startAgent(n int, env ...string) {
 	if s.runs++; s.agents[n] != nil {
 		stop(s.agents[n])
 	}
@@ -114,6 +119,9 @@ func (s *site) runAgent(n int, env ...string) (configuration string) {
 	s.agents[n] = s.start("slt-"+nodeOf(n), fmt.Sprintf("n%d-%d.log", n, s.runs),
 		append(env, "SLIPWAY_TEST_PART=agent", "NODES="+string(nodes), "NODE_NAME="+nodeOf(n), "CONF="+s.confDir),
 		append(s.wrapper, "setpriv", "--bounding-set=-all,+net_admin", self)...)
+}
+
+func (s *site) awaitConfiguration() (configuration string) {
 	s.eventually("the CNI configuration", func() error {
 		content, err := os.ReadFile(s.confDir + "/" + conflistName)
 		configuration = string(content)

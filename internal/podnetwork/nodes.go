@@ -51,7 +51,7 @@ func trimNode(obj any) any {
 			Name: n.Name, UID: n.UID, ResourceVersion: n.ResourceVersion, CreationTimestamp: n.CreationTimestamp, Annotations: annotations,
 		},
 		Spec:   corev1.NodeSpec{PodCIDR: n.Spec.PodCIDR, PodCIDRs: n.Spec.PodCIDRs},
-		Status: corev1.NodeStatus{Addresses: n.Status.Addresses},
+		Status: trimStatus(n.Status),
 	}
 }
 
@@ -71,6 +71,7 @@ func parseNode(n *corev1.Node) (out node, problems []string) {
 	if value, found := n.Annotations[publicationKey]; found && json.Unmarshal([]byte(value), &out.WireGuard) != nil {
 		out.WireGuard = publication{Problem: "invalid"} // its agent writes it again
 	}
+	out.parseStatus(n.Status)
 	cidrs := n.Spec.PodCIDRs
 	if len(cidrs) == 0 && n.Spec.PodCIDR != "" {
 		cidrs = []string{n.Spec.PodCIDR}

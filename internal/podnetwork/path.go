@@ -56,6 +56,7 @@ type path struct {
 	chosen                  bool // the leader has chosen the tunnel
 
 	asked, directAnswered, tunnelAnswered bool // the current round
+	answers, called                       bool // the last round or this one has an answer on any way; the other agent has asked in this round
 	contrary                              int  // consecutive rounds that contradict chosen
 	silent                                int  // consecutive rounds without an answer through the tunnel
 	wait                                  int  // ticks until the next round
@@ -84,7 +85,8 @@ func (p *path) receive(message probe, throughTunnel bool) {
 	case answer:
 		p.directAnswered = true
 	}
-	if throughTunnel && p.silent > 0 {
+	p.answers, p.called = p.answers || message&probeAnswer != 0, p.called || message&probeAnswer == 0
+	if throughTunnel && p.silent > 0 || !p.answers {
 		p.wait = 0 // the other agent has just started
 	}
 }
@@ -102,6 +104,11 @@ func (p *path) tick() bool {
 func (p *path) endRound() {
 	direct, tunnel := p.directAnswered, p.tunnelAnswered
 	p.directAnswered, p.tunnelAnswered, p.wait = false, false, idleTicks
+	p.answers = direct || tunnel
+	if p.called && !p.answers {
+		p.wait = 0 // the probes of this round came before the other agent knew this node
+	}
+	p.called = false
 	p.silent++
 	if tunnel {
 		p.silent = 0

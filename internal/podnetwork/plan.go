@@ -29,6 +29,9 @@ type node struct {
 	PodCIDRs  []netip.Prefix // masked; Kubernetes allows at most one for each family
 	Addresses []netip.Addr   // addresses of type InternalIP, in their original order
 	WireGuard publication
+	Ready     bool
+	Reach     reachReport
+	Agent     string // agentWithProbes or agentWithoutProbes; empty if the Node lists neither
 }
 
 // address returns the first InternalIP of the same IP family as prefix.

@@ -71,6 +71,16 @@ func (p *prober) problems(port int) (problems []string) {
 	return problems
 }
 
+// contacts also reports whether this node answers probes.
+func (p *prober) contacts(port int) (contacts []contact, listens bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, way := range p.paths {
+		contacts = append(contacts, contact{way.other.Name, way.own.Address, way.other.Address, port, way.answers})
+	}
+	return contacts, len(p.sockets) > 0
+}
+
 // listen opens the sockets of this node, which stay until the process ends.
 func (p *prober) listen(own tunnelEnd) error {
 	p.mu.Lock()
@@ -125,9 +135,9 @@ func (p *prober) receive(packet []byte, from netip.Addr, throughTunnel bool) {
 		return
 	}
 	if probe, ok := way.decode(packet); ok {
-		before := way.tunneled()
+		before, answered := way.tunneled(), way.answers
 		way.receive(probe, throughTunnel)
-		p.signal(way.tunneled() != before)
+		p.signal(way.tunneled() != before || way.answers != answered)
 		if probe&probeAnswer == 0 {
 			p.send(way, probeAnswer, throughTunnel)
 		}
@@ -150,14 +160,14 @@ func (p *prober) tick() {
 	defer p.mu.Unlock()
 	rounds := 0
 	for _, way := range p.paths {
-		before := way.tunneled()
+		before, answered := way.tunneled(), way.answers
 		if rounds < roundsPerTick && way.tick() {
 			rounds++
 			// The tunnel is first: an ARP request has the source of the packet that causes it, and the network may drop that of a pod.
 			p.send(way, 0, true)
 			p.send(way, 0, false)
 		}
-		p.signal(way.tunneled() != before)
+		p.signal(way.tunneled() != before || way.answers != answered)
 	}
 }
 

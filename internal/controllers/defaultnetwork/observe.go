@@ -41,7 +41,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 // firstManifest is that of earlier versions, byte for byte.
 var firstManifest = strings.NewReplacer(network.PoliciesImage, network.Image(), "the mounts below", "the two mounts below").Replace(network.WithoutPolicies())
 
-// manifestFor adds neither mounts nor a probe to an existing ConfigMap: a set with the strategy Reconcile would widen the rights of running
+// manifestFor adds no mount, probe or role to an existing ConfigMap: a set with the strategy Reconcile would widen the rights of running
 // agents, or restart them.
 func manifestFor(existing string) string {
 	switch {
@@ -49,6 +49,8 @@ func manifestFor(existing string) string {
 		return firstManifest
 	case !strings.Contains(existing, "startupProbe:"):
 		return network.WithoutStartupProbe()
+	case !strings.Contains(existing, network.ReachName):
+		return network.WithoutReach()
 	default:
 		return network.Manifest()
 	}

@@ -19,6 +19,9 @@ func TestExistingManifestGetsNoMounts(t *testing.T) {
 	if second := network.WithoutStartupProbe(); manifestFor(second) != second || second == network.Manifest() {
 		t.Error("an existing ConfigMap gets a probe")
 	}
+	if third := network.WithoutReach(); manifestFor(third) != third || third == network.Manifest() {
+		t.Error("an existing ConfigMap gets a role")
+	}
 	if manifestFor(network.Manifest()) != network.Manifest() {
 		t.Error("a new ConfigMap loses its mounts")
 	}

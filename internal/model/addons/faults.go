@@ -39,7 +39,8 @@ func (f Fault) ofDNS() bool {
 
 // reported distinguishes the result of an agent's checks from a fault of the agent.
 func (f Fault) reported() bool {
-	return f.ofDNS() || slices.Contains([]Fault{foreign.ChainDrops, foreign.RouteDiscards, foreign.ForwardingOff, foreign.PodsCutOff, foreign.ServicesFail}, f)
+	return f.ofDNS() || f == foreign.NoPeerAnswers ||
+		slices.Contains([]Fault{foreign.ChainDrops, foreign.RouteDiscards, foreign.ForwardingOff, foreign.PodsCutOff, foreign.ServicesFail}, f)
 }
 
 // Beginnings of causes that other messages have too.

@@ -14,6 +14,7 @@ const (
 	ChainDrops    = "ChainDrops"
 	RouteDiscards = "RouteDiscards"
 	ForwardingOff = "ForwardingOff"
+	NoPeerAnswers = "NoPeerAnswers"
 	PodsCutOff    = "PodsCutOff"
 	ServicesFail  = "ServicesFail"
 	DNSDenied     = "DNSDenied"
@@ -29,6 +30,7 @@ var agentReports = []struct {
 	{ChainDrops, regexp.MustCompile(`^Pods are cut off: the nftables chain (\w+ [-\w]+ [-\w]+) has`)},
 	{RouteDiscards, regexp.MustCompile(`^Pods are cut off: the route ([0-9a-f.:]+/\d+) `)},
 	{ForwardingOff, regexp.MustCompile(`^Pods are cut off: the sysctl net\.ipv6\.conf\.all\.forwarding `)},
+	{NoPeerAnswers, regexp.MustCompile(`^Pods are cut off: no other node answers on UDP port (\d+):`)},
 	{PodsCutOff, regexp.MustCompile(`^Pods are cut off: `)},
 	{ServicesFail, regexp.MustCompile(`^Services fail: `)},
 	{DNSDenied, regexp.MustCompile(`^DNS fails: NetworkPolicy `)},
@@ -37,7 +39,7 @@ var agentReports = []struct {
 }
 
 // AgentReport classifies the answer to the agent's readiness probe. The fault is empty for a problem of the agent itself. The obstacle is
-// the family, table and name of the chain for ChainDrops, and the destination for RouteDiscards.
+// the family, table and name of the chain for ChainDrops, the destination for RouteDiscards, and the port for NoPeerAnswers.
 func AgentReport(answer string) (fault, obstacle string) {
 	for _, report := range agentReports {
 		if found := report.pattern.FindStringSubmatch(answer); found != nil {

@@ -14,6 +14,7 @@ func TestAgentReports(t *testing.T) {
 		"Pods are cut off: the nftables chain ip a;b $(c) has the policy drop":              {PodsCutOff},
 		"Pods are cut off: the route fd00:1::/64 of another program discards their packets": {RouteDiscards, "fd00:1::/64"},
 		"Pods are cut off: the sysctl net.ipv6.conf.all.forwarding is 0":                    {ForwardingOff},
+		"Pods are cut off: no other node answers on UDP port 8484: allow it":                {NoPeerAnswers, "8484"},
 		"Services fail: kube-proxy hangs, so they do not follow their Pods":                 {ServicesFail},
 		"DNS fails: NetworkPolicy kube-system/deny admits no queries":                       {DNSDenied},
 		"DNS fails: the Service kube-dns at 10.96.0.10 no longer resolves kubernetes":       {DNSUnresolved},
@@ -35,6 +36,7 @@ func TestAgentHasTheseWords(t *testing.T) {
 		},
 		"checks_requests.go": {`"no longer resolves %s"`},
 		"checks_rules.go":    {`"the nftables chain %s %s %s has `, `"%sthe route %s of another program discards their packets", podsCutOff`},
+		"reach.go":           {`"%sno other node answers on UDP port %d: `, `reasonNoPeerAnswers = "PeerAnswers", "NoPeerAnswers"`},
 		"repair.go":          {`podsCutOff + "the sysctl net.ipv6.conf.all.forwarding is 0"`},
 		"encryption.go":      {`waitsForOthers = "it waits for the other nodes"`},
 	} {

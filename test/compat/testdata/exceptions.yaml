@@ -138,6 +138,12 @@
   - "policy ValidatingAdmissionPolicyBinding/slipway-node-addresses at 8cfb40af"
   - "policy ValidatingAdmissionPolicyBinding/slipway-node-addresses-proxy at c5a4f1d1"
 
+- reason: It limits a right of the Pod network's agents that these versions do not give them, and that no update adds.
+  refusesNoMore: true
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-network-reach at becefc49"
+  - "policy ValidatingAdmissionPolicyBinding/slipway-network-reach at ce2c8c62"
+
 - reason: The warnings know the new annotations, and the checks of a topology also spare a Cluster that waits for a class with min-healthy-seconds.
   refusesNoMore: true
   broken:

@@ -111,7 +111,10 @@ func (a Advisor) forNetworkReport(trouble addons.Trouble) []Suggestion {
 		return onNode("ip route flush exact " + shell.Quote(trouble.Obstacle))
 	case fault == foreign.ForwardingOff:
 		return onNode("sysctl net.ipv6.conf.all.forwarding=1")
-	case fault == foreign.PodsCutOff, fault == foreign.ChainDrops, fault == foreign.RouteDiscards:
+	case fault == foreign.NoPeerAnswers && trouble.Obstacle != "":
+		return []Suggestion{advice("allow UDP port " + trouble.Obstacle + " in both directions between Node " + trouble.Node +
+			" and all other nodes, in your provider's firewall and in your own rules on the hosts; the Node then recovers by itself")}
+	case fault == foreign.NoPeerAnswers, fault == foreign.PodsCutOff, fault == foreign.ChainDrops, fault == foreign.RouteDiscards:
 		return []Suggestion{firewall}
 	case fault == foreign.ServicesFail:
 		return append(restartProxy, firewall)

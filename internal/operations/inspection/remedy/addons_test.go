@@ -50,6 +50,7 @@ func TestOutagesOfAddonsHaveCures(t *testing.T) {
 		{served(addons.Addon{Name: addons.KubeProxy, Desired: 1, Trouble: addons.Trouble{Cause: "denied"}}), "rollout restart daemonset kube-proxy"},
 		{dns(addons.Trouble{Pod: pod, Node: "n", Cause: "x", Fault: addons.Exits}), "delete configmap coredns --ignore-not-found && kubectl annotate"},
 		{dns(addons.Trouble{Pod: pod, Node: "n", Cause: "x", Fault: unmounted}), reinstall + "=coredns"},
+		{agent("Pods are cut off: no other node answers on UDP port 8484: allow it"), "allow UDP port 8484 in both directions between Node n"},
 		{agent("Services fail: kube-proxy hangs"), "k8s-app=kube-proxy --field-selector spec.nodeName=n"},
 		{agent("DNS fails: the Service kube-dns at 10.96.0.10 does not answer"), "rollout restart deployment coredns"},
 		{agent("DNS fails: NetworkPolicy kube-system/deny admits no queries"), "admit-dns"},
