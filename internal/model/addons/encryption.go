@@ -55,14 +55,15 @@ func WireGuardOf(node metav1.Object) (published WireGuard) {
 // Encrypts reports whether the nodes of a Cluster need WireGuard: from the request until the last of them has stopped using it.
 func Encrypts(cluster *clusterv1.Cluster) bool {
 	state := ReportOf(cluster).Addons[Encryption].State
-	return state != "" && state != Aside && hasDefaultNetwork(cluster)
+	return state != "" && state != Aside && HasDefaultNetwork(cluster)
 }
 
 // StartsEncrypted reports whether a Cluster must not get the plain DaemonSet of the Pod network, because it gets one that encrypts.
 func StartsEncrypted(cluster *clusterv1.Cluster) bool {
-	return Selected(cluster, Encryption) && hasDefaultNetwork(cluster) && !features.OfOtherProvider(cluster.Spec.InfrastructureRef.Kind)
+	return Selected(cluster, Encryption) && HasDefaultNetwork(cluster) && !features.OfOtherProvider(cluster.Spec.InfrastructureRef.Kind)
 }
 
-func hasDefaultNetwork(cluster *clusterv1.Cluster) bool {
+// HasDefaultNetwork reports whether a Cluster selects Slipway's Pod network.
+func HasDefaultNetwork(cluster *clusterv1.Cluster) bool {
 	return fixed.Labels(cluster)[fixed.NetworkLabel] == fixed.DefaultNetwork && !effective.Of(cluster).OwnNetwork.Value
 }

@@ -25,7 +25,7 @@ import (
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
-	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | api COMMAND | relay ADDRESS |\n" +
+	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | api COMMAND | relay ADDRESS | ports ADDRESS |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -90,6 +90,8 @@ func runWithArgument(n *node.Node, command, argument string) error {
 		firewall.Run(n, argument, os.Stdin)
 	case "api":
 		failover.RunAPI(n, argument, os.Stdin)
+	case "ports":
+		return tryPorts(argument, os.Stdin, os.Stdout)
 	case "relay":
 		return relay(argument)
 	default:

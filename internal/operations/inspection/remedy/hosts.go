@@ -76,6 +76,11 @@ func (a Advisor) forHostMachine(cause diagnosis.Problem) []Suggestion {
 			}
 		}
 		return nil
+	case hosts.PortsClosedReason:
+		return []Suggestion{
+			advice("allow these ports among all servers of the cluster in your provider's firewall; the installation then continues by itself"),
+			advice("docs/guides/firewalls.md#ports lists all ports"),
+		}
 	case hostsv1.HostLostReason:
 		return []Suggestion{advice("restore the Host, or replace the Machine:"), replace}
 	case infrav1.FailedReason:

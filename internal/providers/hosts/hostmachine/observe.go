@@ -7,6 +7,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -53,6 +54,8 @@ type Snapshot struct {
 	NodeNameHolder string
 	// NotAdmitting is a Host whose firewall lacks the new node; empty for none.
 	NotAdmitting string
+	// ClosedPorts describes the ports that the network drops between the host and the nodes. It is read before the bootstrap.
+	ClosedPorts string
 	// EarlierNodes are the Nodes of other machines on the same host. They are read until the Machine has a Node.
 	EarlierNodes plan.Known[[]corev1.Node]
 	// Repair is read while the owner asks whether it may replace the Machine.
@@ -79,12 +82,15 @@ type observer struct {
 	remote operations.Reader
 	waiter *jobs.Waiter
 	own    selfmanaged.Cluster
+	// ports has a portsVerdict by engine.Key.
+	ports sync.Map
 }
 
 func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	s := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure(), OwnCluster: o.own.Key.Name}
 	var err error
 	if s.HostMachine, err = get[hostsv1.HostMachine](ctx, reader, key.Namespace, key.Name); s.HostMachine == nil {
+		o.ports.Delete(key)
 		return s, err
 	}
 	if err := cmp.Or(observeOwners(ctx, reader, &s), observeHosts(ctx, reader, &s)); err != nil {
@@ -116,6 +122,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		observeEarlierNodes(ctx, reader, &s)
 		o.observeHost(ctx, &s)
 		err = cmp.Or(o.observeRecovery(ctx, reader, &s), o.observeRepair(ctx, reader, &s), observeFirewalls(ctx, reader, &s), observeFirst(ctx, reader, &s))
+		err = cmp.Or(err, o.observePorts(ctx, reader, &s))
 	}
 	return s, cmp.Or(err, ctx.Err())
 }

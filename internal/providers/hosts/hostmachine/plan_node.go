@@ -49,6 +49,9 @@ func planNode(s Snapshot) plan.Decision {
 		message := fmt.Sprintf("Host %s: %s. To use another Host, delete Machine %s", s.Host.Name, s.Problem, s.Machine.Name)
 		return withoutAnswer(s, message).RecheckAt(later)
 	}
+	if s.ClosedPorts != "" {
+		return plan.Block(hosts.PortsClosedReason, "the network drops "+s.ClosedPorts+"; allow these packets in the firewall between the servers").RecheckAt(later)
+	}
 	if !s.Progress.Installed {
 		return planInstallation(s)
 	}
@@ -76,7 +79,7 @@ func planNode(s Snapshot) plan.Decision {
 func planInstallation(s Snapshot) plan.Decision {
 	version, system := s.Machine.Spec.Version, s.Host.Status.System
 	address := hosts.NodeAddress(system)
-	if chosen := cmp.Or(s.Host.Spec.NodeAddress, s.Host.Spec.Claim.NodeAddress); !address.IsValid() || chosen != "" && chosen != address.Addr().String() {
+	if !reportsAddress(s.Host) {
 		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its address yet", s.Host.Name))
 	}
 	bundle, found := s.Bundles[version]
@@ -100,6 +103,12 @@ func planInstallation(s Snapshot) plan.Decision {
 	}
 	return plan.Act("Installing", fmt.Sprintf("installing %s on Host %s", version, s.Host.Name),
 		operations.Do(operations.Install{On: on(s), Agent: bundle.Agent.SHA256, Settings: settings}, "the host has received the binaries"))
+}
+
+// reportsAddress is false until the status of a claimed Host has the address that was chosen for its node.
+func reportsAddress(host *hostsv1.Host) bool {
+	address, chosen := hosts.NodeAddress(host.Status.System), cmp.Or(host.Spec.NodeAddress, host.Spec.Claim.NodeAddress)
+	return address.IsValid() && (chosen == "" || chosen == address.Addr().String())
 }
 
 func buildCommand(s Snapshot, version string) string {
