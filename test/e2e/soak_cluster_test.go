@@ -43,6 +43,11 @@ func (c *fromFile) create(kubernetesVersion string) {
 }
 
 func (c *fromFile) setWorkers(count int) {
+	c.editWorkers(count)
+	c.file.apply("--wait=9m")
+}
+
+func (c *fromFile) editWorkers(count int) {
 	const without = "    controlPlane:\n"
 	const with = "    workers:\n      machineDeployments:\n      - {class: worker, name: general, replicas: 1}\n" + without
 	if count == 0 {
@@ -50,7 +55,6 @@ func (c *fromFile) setWorkers(count int) {
 	} else {
 		c.file.replace(without, with)
 	}
-	c.file.apply("--wait=9m")
 }
 
 func (c *fromFile) upgrade(from, to string) {

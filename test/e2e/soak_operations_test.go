@@ -85,14 +85,15 @@ func (s *soak) changeSettings(*testhosts.Host) {
 	}
 }
 
-func (s *soak) addHost() {
+func (s *soak) addHost() *testhosts.Host {
 	nodes := s.w.nodes(s.t)
 	for _, name := range slices.Sorted(maps.Keys(s.hosts)) {
 		if !slices.ContainsFunc(nodes, func(node corev1.Node) bool { return node.Name == name }) {
 			s.add(nil, s.hosts[name])
-			return
+			return s.hosts[name]
 		}
 	}
+	return nil
 }
 
 func (s *soak) removeHost(host *testhosts.Host) {

@@ -94,6 +94,7 @@ func soakRows() soakTable {
 	table := soakTable{"operations": soakOperations}
 	maps.Copy(table, soakFaults)
 	maps.Copy(table, soakInterruptions)
+	table["UDP"] = soakWithoutUDP
 	return table
 }
 

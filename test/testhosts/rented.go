@@ -12,7 +12,8 @@ import (
 // and its rp_filter drops each packet whose source is not the address of the host on that link.
 const (
 	routerScript = `ip address add $1/24 dev eth0; ip route flush exact 0/0
-nft 'table ip router { set silent { type ipv4_addr; }; chain a { type filter hook prerouting priority raw; ip saddr @silent drop; ip daddr @silent drop; }; }'`
+nft 'table ip router { set silent { type ipv4_addr; }; chain a { type filter hook prerouting priority raw; ip saddr @silent drop; ip daddr @silent drop; }; }'
+nft 'add set ip router only-tcp { type ipv4_addr; }; add rule ip router a ip daddr @only-tcp meta l4proto udp drop'`
 	linkScript = `link=$(ip -o address show to $1/24 | cut -d ' ' -f 2)
 ip -4 address flush $link; ip address add $1/32 dev $link; ip route add $2/32 dev $link; ip route flush exact 0/0`
 )
@@ -56,11 +57,17 @@ func (n *Network) rent(ctx context.Context, h *Host, lastByte byte) error {
 }
 
 // Silence makes the router drop all packets from and to a rented host, without any answer. The host keeps running.
-func (h *Host) Silence(ctx context.Context) error { return h.changeSilent(ctx, "add") }
+func (h *Host) Silence(ctx context.Context) error { return h.changeSet(ctx, "add", "silent") }
 
 // EndSilence undoes Silence.
-func (h *Host) EndSilence(ctx context.Context) error { return h.changeSilent(ctx, "delete") }
+func (h *Host) EndSilence(ctx context.Context) error { return h.changeSet(ctx, "delete", "silent") }
 
-func (h *Host) changeSilent(ctx context.Context, verb string) error {
-	return dockerAll(ctx, []string{"exec", h.network.router(), "nft", verb, "element", "ip", "router", "silent", "{ " + h.Address + " }"})
+// DropUDP makes the router drop the UDP packets to a rented host, as a provider's firewall that passes only TCP.
+func (h *Host) DropUDP(ctx context.Context) error { return h.changeSet(ctx, "add", "only-tcp") }
+
+// PassUDP undoes DropUDP.
+func (h *Host) PassUDP(ctx context.Context) error { return h.changeSet(ctx, "delete", "only-tcp") }
+
+func (h *Host) changeSet(ctx context.Context, verb, set string) error {
+	return dockerAll(ctx, []string{"exec", h.network.router(), "nft", verb, "element", "ip", "router", set, "{ " + h.Address + " }"})
 }
