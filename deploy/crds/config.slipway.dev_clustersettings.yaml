@@ -160,6 +160,16 @@ spec:
                     && (!has(self.matchExpressions) || self.matchExpressions.all(e,
                     !format.qualifiedName().validate(e.key).hasValue() && (!has(e.values)
                     || e.values.all(v, !format.labelValue().validate(v).hasValue()))))
+              drains:
+                description: drains is about the drains before updates in place, reboots
+                  and maintenance.
+                properties:
+                  allowOutage:
+                    description: |-
+                      allowOutage also stops Pods whose PodDisruptionBudget would never let the drain end. If no other Node takes them, they are down until
+                      their Node returns. The drain before the deletion of a Machine keeps all budgets.
+                    type: boolean
+                type: object
               loadBalancer:
                 description: loadBalancer has the addresses of the add-on load-balancer
                   on hosts.

@@ -5,6 +5,7 @@ package forecast
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/workerless"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -63,31 +65,50 @@ func TestDatabaseReturnsToItsControlPlane(t *testing.T) {
 	expect("switched off", "NoSchedule NoSchedule")
 }
 
-const stopDatabase = "kubectl --kubeconfig demo.kubeconfig delete pod db-0 -n shop --wait=false"
+// allowOutage expects a Node without a cordon and the choices, and does what the first command of slipway why does.
+func (b *careBench) allowOutage(t *testing.T, pod *corev1.Pod, end string) {
+	t.Helper()
+	command := drains.ConsentCommand(b.machine(0))
+	expectText(t, b.why(), "shop/db-0", "{"+command+" true}", end+" true}")
+	b.expectError(b.clusters[demoKey].store.Get(t.Context(), client.ObjectKeyFromObject(pod), pod), "")
+	if b.node(0).Spec.Unschedulable || remedy.EffectOf(command) != remedy.Cures {
+		t.Errorf("the Node has unschedulable=%t, and %q has the effect %s", b.node(0).Spec.Unschedulable, command, remedy.EffectOf(command))
+	}
+	_, value, _ := strings.Cut(strings.Trim(command, "'"), "=")
+	b.Store.MustModify(b.Store.Find(machineGroupKind, client.ObjectKeyFromObject(b.machine(0))), "", set(value, "metadata", "annotations", drains.ConsentAnnotation))
+}
 
 func TestDatabaseHoldsMaintenance(t *testing.T) {
 	b, pod := withDatabase(t)
 	b.expectError(b.maintain(0), "not complete")
 	b.pass(2 * time.Hour)
-	b.expectError(b.maintain(0), stopDatabase)
-	expectText(t, b.why(), "{"+stopDatabase+" true}", "--done true}")
-	b.expectError(b.clusters[demoKey].store.Delete(t.Context(), pod), "")
+	b.expectError(b.maintain(0), drains.ConsentCommand(b.machine(0)))
+	b.allowOutage(t, pod, "--done")
 	b.until("the maintenance", b.at(0, hostcare.Away))
+	b.expectError(b.clusters[demoKey].store.Get(t.Context(), client.ObjectKeyFromObject(pod), pod), "not found")
 }
 
 func TestDatabaseHoldsReboot(t *testing.T) {
 	b, pod := withDatabase(t)
+	// The consent to an outage of the API is none to that of the database.
+	b.expectError(b.request(rebooting.Request{AllowOutage: true}), "")
+	b.until("the other hosts", func() bool { return len(b.log) == 2 && hostcare.RecordOf(b.machine(2)).Step == "" })
+	b.pass(3 * time.Hour)
+	expectText(t, fmt.Sprint(b.log), "!reboot0")
+	b.allowOutage(t, pod, "--cancel")
+	b.until("the end", b.ended)
+}
+
+func TestRebootContinuesWithoutTheBudget(t *testing.T) {
+	b, pod := withDatabase(t)
 	b.expectError(b.request(rebooting.Request{}), "")
-	b.until("the drain", b.at(0, hostcare.Draining))
-	b.pass(10 * time.Minute)
-	expectText(t, b.why(), "{"+stopDatabase+" true}", "--cancel true}")
-	b.now = b.now.Add(30 * time.Minute)
 	b.until("the other hosts", func() bool { return len(b.log) == 2 })
+	b.pass(10 * time.Minute)
+	b.expectError(b.clusters[demoKey].store.Delete(t.Context(), &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: pod.Name}}), "")
 	b.pass(time.Minute)
-	expectText(t, fmt.Sprint(b.log, b.why()), "shop/db-0", "!reboot0", "!delete pod")
-	b.now = b.now.Add(2 * time.Hour)
-	b.until("the next drain", b.at(0, hostcare.Draining))
-	b.expectError(b.clusters[demoKey].store.Delete(t.Context(), pod), "")
+	if hostcare.RecordOf(b.machine(0)).Blocked {
+		t.Errorf("the reboot is still blocked: %s", b.why())
+	}
 	b.until("the end", b.ended)
 }
 

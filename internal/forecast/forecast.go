@@ -138,7 +138,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	// Details name the token of each Machine, which a copy does not have.
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	simulator.awaitsWindows = len(simulator.policies()) > 0
-	before, stranded := simulator.machineObjects(), simulator.strandedBudgets()
+	before := simulator.machineObjects()
 	if err := simulator.prune(ctx, options.Deletions, index); err != nil {
 		return forecast, err
 	}
@@ -157,8 +157,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.Losses = append(simulator.workerLosses(before), forecast.Losses...)
 	simulator.addShrinkage(&forecast, had, options.DryRuns, nil)
 	forecast.DeletedMachines, forecast.NewMachines = turnover(before, simulator.machineObjects())
-	forgetGrownClusters(stranded, before, simulator.machineObjects())
-	forecast.StuckDrains = drainWarnings(forecast.Ways, stranded)
+	forecast.StuckDrains = stuckDrains(simulator.machineObjects())
 	forecast.Warnings = slices.Concat(forecast.Warnings, simulator.clusterWarnings(options.DryRuns), forecast.StuckDrains)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/test/long"
 )
@@ -70,8 +71,35 @@ func TestInPlaceSingle(t *testing.T) {
 			r.recoverCluster()
 		})
 	})
+	r.stage("a drain that cannot end stops no Pod", r.testEndlessDrain)
 	expectSame(t)
 	r.deleteCluster()
+}
+
+// testEndlessDrain upgrades the only worker, which has both Pods of a budget that needs one.
+func (r *restoreTest) testEndlessDrain(t *testing.T) {
+	w := r.w
+	w.mustKubectl(t, "", "scale", "deployment/server", "--replicas=2")
+	w.mustKubectl(t, "", "rollout", "status", "deployment/server", "--timeout=2m")
+	w.mustKubectl(t, "", "create", "poddisruptionbudget", "server", "--selector=app=server", "--min-available=1")
+	before := r.workerState()
+	r.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo)
+	consent := r.advised(t, "kubectl annotate machine.*"+regexp.QuoteMeta(drains.ConsentAnnotation))
+	if after := r.workerState(); !slices.Equal(before, after) {
+		t.Errorf("workers and Pods were %q, and are %q", before, after)
+	}
+	expectNoCordon := func() {
+		for _, node := range w.nodes(t) {
+			if node.Spec.Unschedulable {
+				t.Errorf("Node %s is cordoned", node.Name)
+			}
+		}
+	}
+	expectNoCordon()
+	r.mustKubectl("", consent...)
+	w.awaitUpdated(t, hasKubelet(talkTo))
+	w.mustKubectl(t, "", "rollout", "status", "deployment/pause", "deployment/server", "--timeout=2m")
+	expectNoCordon()
 }
 
 // renewInPlace lets the certificates of the only control plane seem to expire soon.

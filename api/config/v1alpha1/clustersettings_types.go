@@ -119,6 +119,10 @@ type ClusterSettingsSpec struct {
 	// +optional
 	Volumes Volumes `json:"volumes,omitempty,omitzero"`
 
+	// drains is about the drains before updates in place, reboots and maintenance.
+	// +optional
+	Drains Drains `json:"drains,omitempty,omitzero"`
+
 	// updateStrategy is the way in which a change reaches the Machines of the control plane and of all MachineDeployments.
 	// +optional
 	// +kubebuilder:validation:Enum=Replace;InPlaceIfPossible;InPlaceOnly
@@ -212,6 +216,14 @@ type Volumes struct {
 	MoveWithRollouts *bool `json:"moveWithRollouts,omitempty"`
 
 	// allowOutage also stops Pods whose PodDisruptionBudget can never allow that.
+	// +optional
+	AllowOutage *bool `json:"allowOutage,omitempty"`
+}
+
+// Drains is about the drains after which the Node returns.
+type Drains struct {
+	// allowOutage also stops Pods whose PodDisruptionBudget would never let the drain end. If no other Node takes them, they are down until
+	// their Node returns. The drain before the deletion of a Machine keeps all budgets.
 	// +optional
 	AllowOutage *bool `json:"allowOutage,omitempty"`
 }

@@ -29,6 +29,9 @@ func reboot(s state, m member) plan.Decision {
 		return m.write(hostcare.Record{}, "its reboot has to wait")
 	case record.Step == hostcare.Admitted:
 		return drainIfAdmitted(s, m)
+	case record.Step == hostcare.Draining && record.Blocked: // the Machine's controller removes the record when the drain can end
+		record.Step = hostcare.Waiting
+		return m.write(record, "its drain cannot end, so other hosts reboot first")
 	case record.Step == hostcare.Draining && m.age > drainTimeout+time.Duration(ptr.Deref(m.Spec.Deletion.NodeDrainTimeoutSeconds, 0))*time.Second:
 		record = record.At(hostcare.Waiting, s.Now)
 		record.Detail = fmt.Sprintf("its drain is repeated after %s: %s", record.Since.Add(drainPause).Format(time.RFC3339), drainObstacle(m))

@@ -114,7 +114,7 @@ func rebootObstacle(s state, m member) string {
 		return cause
 	case m.wantsMaintenance() || m.record.Maintenance:
 		return "its Host is in maintenance"
-	case m.record.Step == hostcare.Waiting && s.Now.Before(m.record.Since.Add(drainPause)):
+	case m.record.Step == hostcare.Waiting && (m.record.Blocked || s.Now.Before(m.record.Since.Add(drainPause))):
 		return m.record.Detail
 	case !machines.Available(m.Machine):
 		return "it is not available"

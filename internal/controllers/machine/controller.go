@@ -170,7 +170,7 @@ func watchedClusterFields(object client.Object) string {
 	}
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
 		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster),
-		addons.Selected(cluster, addons.Storage), effective.Of(cluster).RunPodsWithoutWorkers)
+		addons.Selected(cluster, addons.Storage), effective.Of(cluster).RunPodsWithoutWorkers, effective.Of(cluster).DrainOutage)
 }
 
 // machinesOfNode returns the Machine of a Node, the Machines that may own one without a provider ID, or all Machines of the cluster if its

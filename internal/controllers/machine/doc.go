@@ -52,9 +52,11 @@
 // # Draining
 //
 // The Node is cordoned. Then each plan reads its Pods, the MachineDrainRules and the PodDisruptionBudgets
-// again, because no events announce changes. plan_drainrules.go determines the order of Pods, plan_budgets.go
-// predicts whether the API server allows an eviction. A drain only evicts Pods, and deletes none: users override a
+// again, because no events announce changes. plan_drainrules.go determines the order of Pods, package drains
+// predicts whether the API server allows an eviction. The drain of a deletion only evicts Pods, and deletes none: users override a
 // budget with the Machine's timeout or annotation, or delete the Pod. plan_drainblocks.go has the Pods for which a drain does not wait.
+//
+// A drain after which the Node returns first decides whether each Pod can leave; see plan_drainreturn.go.
 //
 // # Taints
 //

@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -35,6 +36,8 @@ type Drain struct {
 	Budgets []policyv1.PodDisruptionBudget
 	// DNS are the Pods of DNS on all Nodes. They are read only if one that serves is on this Node.
 	DNS []corev1.Pod
+	// Around is read only if the Node returns, and a budget allows fewer evictions than the drain needs.
+	Around drains.Around `json:",omitzero"`
 }
 
 // Volumes are the volumes of a Node.
@@ -64,7 +67,7 @@ func observeDrain(ctx context.Context, reader engine.Reader, s *Snapshot) {
 		return
 	}
 	draining, detaching := !derived.drain.over, !derived.detach.over && !nodeUnreachable(node)
-	if draining && !node.Spec.Unschedulable || !draining && !detaching {
+	if draining && derived.deleting && !node.Spec.Unschedulable || !draining && !detaching {
 		return
 	}
 	workload, err := reader.Workloads().Reader(ctx, client.ObjectKeyFromObject(s.Cluster))
@@ -140,14 +143,28 @@ func readDrain(ctx context.Context, reader engine.Reader, workload client.Reader
 		}
 	}
 	s.Drain = plan.KnownValue(observed, reader.Now())
-	if classified, err := classifyPods(newState(*s)); err == nil && draining && len(classified.evict) > 0 {
+	if !draining {
+		return nil
+	}
+	return readBudgets(ctx, reader, workload, s)
+}
+
+// readBudgets leaves an invalid rule to the plan.
+func readBudgets(ctx context.Context, reader, workload client.Reader, s *Snapshot) (err error) {
+	derived := newState(*s)
+	pods, invalid := classifyPods(derived)
+	looksAhead := !derived.deleting && len(pods.nextBatches) > 0
+	if invalid == nil && (len(pods.evict) > 0 || looksAhead) {
 		budgets := &policyv1.PodDisruptionBudgetList{}
 		if err := workload.List(ctx, budgets); err != nil {
 			return fmt.Errorf("list the PodDisruptionBudgets of Cluster %s: %w", s.Cluster.Name, err)
 		}
-		observed.Budgets = budgets.Items
+		s.Drain.Value.Budgets = budgets.Items
 	}
-	return nil
+	if invalid == nil && !derived.deleting && (derived.blocked || len(newOutlook(derived, pods).obstacles) > 0) {
+		s.Drain.Value.Around, err = readAround(ctx, reader, workload, s)
+	}
+	return err
 }
 
 // readVolumes reads the volumes of Pods that stay only if any volume is attached.

@@ -26,34 +26,49 @@ var podKind = corev1.SchemeGroupVersion.WithKind("Pod")
 // drainNode cordons the Node and evicts its Pods. It is done when that is complete or not wanted.
 func drainNode(s state) (decided plan.Decision, done bool) {
 	node := s.Node.Value
-	switch {
-	case !s.needsNodeCleanup || s.drain.over || s.Node.OK() && node == nil:
+	if !s.needsNodeCleanup || s.drain.over || s.Node.OK() && node == nil {
 		return decided, true
+	}
+	switch held := holdDrain(s); {
+	case held != nil:
+		return *held, false
 	case !s.Node.OK():
 		return waitForRead(s, s.drain, "the Node of the Machine cannot be read: "+s.Node.Err), false
 	case !node.Spec.Unschedulable:
 		return plan.Act(s.drain.reason, fmt.Sprintf("cordoning Node %s before draining it", node.Name), cordon(s, node)), false
-	case !s.Drain.OK():
-		return waitForRead(s, s.drain, s.Drain.Err), false
-	case s.Drain.Value == nil:
-		return waitForRead(s, s.drain, fmt.Sprintf("the Pods on Node %s have not been read yet", node.Name)), false
 	}
-	pods, err := classifyPods(s)
-	if err != nil {
-		return plan.Block(s.drain.reason, err.Error()).RecheckAt(s.drain.deadline), false
+	pods, problem := readPods(s)
+	if problem != nil {
+		return *problem, false
 	}
+	pods.allowOutage(s)
 	pods.spareLastDNS(s)
 	switch offered := podToStop(s, pods.blocked); {
 	case pods.remaining() == 0:
 		return decided, true
-	case len(pods.evict) > 0:
-		decided = plan.Act(s.drain.reason, pods.message(s), evictions(s, pods.evict)...)
+	case len(pods.evict)+len(pods.stop) > 0:
+		decided = plan.Act(s.drain.reason, pods.message(s), append(evictions(s, pods.evict), stops(s, pods.stop)...)...)
 	case pods.needsAction() && s.drain.deadline.IsZero(), drainsForCare(s) && offered.Name != "":
 		decided = plan.Block(s.drain.reason, pods.message(s)).ForSubject(offered)
 	default:
 		decided = plan.Wait(s.drain.reason, pods.message(s)).ForSubject(offered)
 	}
 	return recheckStep(s, s.drain, decided), false
+}
+
+// readPods returns a decision if the Pods or their rules cannot be read.
+func readPods(s state) (classifiedPods, *plan.Decision) {
+	switch {
+	case !s.Drain.OK():
+		return classifiedPods{}, new(waitForRead(s, s.drain, s.Drain.Err))
+	case s.Drain.Value == nil:
+		return classifiedPods{}, new(waitForRead(s, s.drain, fmt.Sprintf("the Pods on Node %s have not been read yet", s.Node.Value.Name)))
+	}
+	pods, err := classifyPods(s)
+	if err != nil {
+		return pods, new(plan.Block(s.drain.reason, err.Error()).RecheckAt(s.drain.deadline))
+	}
+	return pods, nil
 }
 
 func cordon(s state, node *corev1.Node) plan.Patch {

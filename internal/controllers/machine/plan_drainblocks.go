@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -23,15 +22,42 @@ import (
 // budgetPatience is the time for the other Pods of a budget to become ready, for example on the host that rebooted last.
 const budgetPatience = 5 * time.Minute
 
-// lasts reports whether more waiting is unlikely to help.
-func (b evictionBlock) lasts(s state) bool {
-	return b.permanent || !s.drain.start.IsZero() && s.Now.Sub(s.drain.start) >= budgetPatience
+// blockedPod is a Pod that must not be evicted now.
+type blockedPod struct {
+	pod   *corev1.Pod
+	cause evictionBlock
 }
 
-func drainsForCare(s state) bool { return !s.deleting && s.care.Step == hostcare.Draining }
+// evictionBlock is the reason why Pods cannot be evicted. Messages group Pods by it.
+type evictionBlock struct {
+	// message, permanent and since are those of a drains.Refusal.
+	message   string
+	permanent bool
+	since     time.Time
+	// brief is true if the wait has a limit of its own, so that it needs no advice.
+	brief bool
+}
+
+func reserve(budgets drains.Budgets, pod *corev1.Pod) *evictionBlock {
+	if refusal := budgets.Reserve(pod); refusal != nil {
+		return &evictionBlock{message: refusal.Message, permanent: refusal.Permanent, since: refusal.Since}
+	}
+	return nil
+}
+
+// lasts reports whether more waiting is unlikely to help.
+func (b evictionBlock) lasts(s state) bool {
+	return b.permanent || !s.drain.start.IsZero() && s.Now.Sub(s.drain.start) >= budgetPatience && s.Now.Sub(b.since).Abs() >= budgetPatience
+}
+
+func drainsForCare(s state) bool { return !s.deleting && careDrains(s.Machine) }
 
 func usesLocalVolume(s state, pod *corev1.Pod) bool {
-	return slices.ContainsFunc(volumes.Guarded(s.Machine), func(volume volumes.Volume) bool {
+	return usesOneOf(volumes.Guarded(s.Machine), pod)
+}
+
+func usesOneOf(list []volumes.Volume, pod *corev1.Pod) bool {
+	return slices.ContainsFunc(list, func(volume volumes.Volume) bool {
 		namespace, claim, _ := strings.Cut(volume.Claim, "/")
 		return !volume.Released && namespace == pod.Namespace && slices.Contains(volumes.ClaimNames(pod), claim)
 	})

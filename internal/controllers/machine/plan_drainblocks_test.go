@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -44,11 +45,15 @@ func TestCareKeepsTheBudget(t *testing.T) {
 		s := blockedSnapshot("data")
 		s.Machine.DeletionTimestamp, s.Drain.Value.Budgets[0].Status = nil, test.budget
 		s.Machine.Annotations[hostcare.RecordAnnotation] = records.Encode(hostcare.Record{Maintenance: true}.At(hostcare.Draining, s.Now.Add(-test.waited)))
-		decided, done := drainNode(newState(s))
-		blocks, shown := decided.Outcome.Kind == plan.Blocked, strings.Contains(records.Short(decided.Outcome.Message), "delete pod db -n shop --wait=false")
-		if done || (decided.Outcome.Awaited.String() == "Pod shop/db") != test.offers || blocks != test.offers || shown != test.offers ||
-			(len(decided.Actions) > 0) != test.evicts {
-			t.Errorf("%s: got %v, done %t", name, decided, done)
+		decided := drainForUpdate(newState(s))
+		if len(decided.Actions) > 0 && !test.evicts {
+			s.Machine.Annotations[hostcare.RecordAnnotation] = decided.Actions[0].(plan.Patch).Operations[2].Value.(string)
+			decided = drainForUpdate(newState(s))
+		}
+		detail := hostcare.RecordOf(s.Machine).Detail
+		blocks, shown := decided.Outcome.Kind == plan.Blocked, strings.Contains(detail, drains.ConsentCommand(s.Machine)) && strings.HasSuffix(detail, "--done")
+		if blocks != test.offers || shown != test.offers || (len(decided.Actions) > 0) != test.evicts {
+			t.Errorf("%s: got %v with %q", name, decided, detail)
 		}
 	}
 }

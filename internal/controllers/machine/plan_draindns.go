@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 )
 
@@ -33,8 +34,7 @@ func (p *classifiedPods) spareLastDNS(s state) {
 			return
 		default:
 			others++
-			comes = comes || s.Now.Sub(lifecycle.Created(pod).Time).Abs() < dnsStartLimit &&
-				!slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable })
+			comes = comes || s.Now.Sub(lifecycle.Created(pod).Time).Abs() < dnsStartLimit && !drains.IsUnschedulable(pod)
 		}
 	}
 	if comes || leaves && others == 0 { // the successor of a deleted Pod may not exist yet

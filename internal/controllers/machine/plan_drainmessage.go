@@ -20,7 +20,6 @@ const (
 	phraseDeleting   = "deletionTimestamp set, but still not removed from the Node"
 	phraseCompleting = "waiting for completion"
 	phraseLater      = "After above Pods have been removed from the Node, the following Pods will be evicted: "
-	phraseBudget     = "cannot evict pod as it would violate the pod's disruption budget. The disruption budget %s needs"
 	phraseVolumes    = "Waiting for Node volumes to be detached"
 )
 
@@ -35,13 +34,12 @@ const (
 func (p classifiedPods) message(s state) string {
 	var parts []string
 	part := func(pods []*corev1.Pod, why string) {
-		if len(pods) == 1 {
-			parts = append(parts, fmt.Sprintf("Pod %s: %s", podNames(pods), why))
-		} else if len(pods) > 1 {
-			parts = append(parts, fmt.Sprintf("Pods %s: %s", podNames(pods), why))
+		if len(pods) > 0 {
+			parts = append(parts, podsWith(pods, why))
 		}
 	}
 	part(p.evict, "to be evicted now")
+	part(p.stop, "to be stopped now, because a user allows the outage")
 	overdue := func(pod *corev1.Pod) bool { return s.Now.After(pod.DeletionTimestamp.Add(overdueAfter)) }
 	stale := slices.DeleteFunc(slices.Clone(p.deleting), func(pod *corev1.Pod) bool { return !overdue(pod) })
 	part(slices.DeleteFunc(slices.Clone(p.deleting), overdue), phraseDeleting)
@@ -69,6 +67,13 @@ func (p classifiedPods) message(s state) string {
 		return records.ShortBefore(title+" "+strings.Join(parts, "; "), strings.Join(slices.Insert(ways, 0, ""), "; "))
 	}
 	return title + "\n* " + strings.Join(append(parts, ways...), "\n* ")
+}
+
+func podsWith(pods []*corev1.Pod, why string) string {
+	if len(pods) == 1 {
+		return fmt.Sprintf("Pod %s: %s", podNames(pods), why)
+	}
+	return fmt.Sprintf("Pods %s: %s", podNames(pods), why)
 }
 
 // podNames names the user's Pods first, because the list is shortened.

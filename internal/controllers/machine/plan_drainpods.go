@@ -10,12 +10,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 )
 
 // classifiedPods are the Pods on a Node by their state.
 type classifiedPods struct {
 	// evict are to be evicted now.
 	evict []*corev1.Pod
+	// stop are to be deleted now, in spite of their budgets.
+	stop []*corev1.Pod
 	// deleting are already being deleted.
 	deleting []*corev1.Pod
 	// blocked must not be evicted now.
@@ -29,7 +32,7 @@ type classifiedPods struct {
 }
 
 func (p classifiedPods) remaining() int {
-	return len(p.evict) + len(p.deleting) + len(p.blocked) + len(p.completing) + len(p.nextBatches) + len(p.completingLater)
+	return len(p.evict) + len(p.stop) + len(p.deleting) + len(p.blocked) + len(p.completing) + len(p.nextBatches) + len(p.completingLater)
 }
 
 // needsAction reports whether draining makes no progress until somebody acts.
@@ -69,7 +72,7 @@ func classifyPods(s state, staying ...*corev1.Pod) (classifiedPods, error) {
 		return all, nil
 	}
 	batch := slices.MinFunc(remaining, func(a, b candidate) int { return cmp.Compare(a.order, b.order) }).order
-	budgets := newBudgetStates(s.Drain.Value.Budgets)
+	budgets := drains.NewBudgets(s.Drain.Value.Budgets)
 	for _, each := range remaining {
 		switch {
 		case each.pod.DeletionTimestamp != nil:
@@ -81,7 +84,7 @@ func classifyPods(s state, staying ...*corev1.Pod) (classifiedPods, error) {
 		case !each.evicts:
 			all.completing = append(all.completing, each.pod)
 		default:
-			switch cause := budgets.reserve(each.pod); {
+			switch cause := reserve(budgets, each.pod); {
 			case cause == nil:
 				all.evict = append(all.evict, each.pod)
 			case staysWithVolume(s, each.pod, *cause), lostWithHost(s, each.pod):

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -23,6 +24,10 @@ func invariants(snapshot Snapshot, decided plan.Plan[clusterv1.MachineStatus]) [
 		}
 		switch action := action.(type) {
 		case plan.Delete:
+			if action.Ref.Kind == podKind.Kind && !s.deleting {
+				check(mayEvict(s) && drains.AllowsOutage(s.Cluster, s.Machine), "a drain may delete a Pod only after the cordon, and if a user allows the outage")
+				continue
+			}
 			check(s.deleting, "nothing may be deleted while the Machine is not being deleted")
 			for _, object := range []*contract.Object{s.Bootstrap.Object, s.Infrastructure.Object} {
 				check(object == nil || object.GetUID() != action.Ref.UID || foreignController(s.Machine, object) == nil, "it belongs to another Machine")
@@ -44,7 +49,7 @@ func invariants(snapshot Snapshot, decided plan.Plan[clusterv1.MachineStatus]) [
 
 func mayEvict(s state) bool {
 	if drainsForUpdate(s.Machine) {
-		return !s.drain.over && s.Node.Value.Spec.Unschedulable
+		return !s.drain.over && !s.blocked && s.Node.Value.Spec.Unschedulable
 	}
 	_, successorServes := waitForSuccessor(s)
 	_, hooksDone := waitForPreDrainHooks(s)

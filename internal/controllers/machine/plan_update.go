@@ -19,11 +19,18 @@ import (
 
 // drainsForUpdate reports whether an update in place or the care of a host waits for the drain. Their controllers have the other steps, and the deadline.
 func drainsForUpdate(machine *clusterv1.Machine) bool {
-	return machine.DeletionTimestamp == nil && (inplace.RecordOf(machine).Step == inplace.Draining || hostcare.RecordOf(machine).Step == hostcare.Draining)
+	return machine.DeletionTimestamp == nil && (inplace.RecordOf(machine).Step == inplace.Draining || careDrains(machine))
+}
+
+// careDrains includes a reboot that waits until its drain can end. An update may begin meanwhile.
+func careDrains(machine *clusterv1.Machine) bool {
+	care := hostcare.RecordOf(machine)
+	return care.Step == hostcare.Draining || care.Step == hostcare.Waiting && care.Blocked && !inplace.RecordOf(machine).Active()
 }
 
 func keepsCordon(machine *clusterv1.Machine) bool {
-	return inplace.RecordOf(machine).OutOfService() || hostcare.RecordOf(machine).OutOfService()
+	update, care := inplace.RecordOf(machine), hostcare.RecordOf(machine)
+	return update.OutOfService() && !update.Blocked || update.Damaged || care.OutOfService() && !care.Blocked
 }
 
 // drainForCare also cordons a Node that is excluded from drains.
@@ -42,6 +49,9 @@ func drainForCare(s state) plan.Decision {
 }
 
 func drainForUpdate(s state) plan.Decision {
+	if blocked := followBlock(s); blocked != nil {
+		return *blocked
+	}
 	if s.care.Step == hostcare.Draining {
 		return drainForCare(s)
 	}

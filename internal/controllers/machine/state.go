@@ -44,6 +44,8 @@ type state struct {
 	update inplace.Record
 	// care is the reboot or the maintenance of its host, which does so too.
 	care hostcare.Record
+	// blocked is true if the record of either says that its drain cannot end.
+	blocked bool
 }
 
 func newState(snapshot Snapshot) state {
@@ -72,8 +74,9 @@ func newState(snapshot Snapshot) state {
 	}
 	drainTimeout := machine.Spec.Deletion.NodeDrainTimeoutSeconds
 	s.care = hostcare.RecordOf(machine)
-	if s.care.Step == hostcare.Draining && !s.deleting {
-		started.NodeDrainStartTime = metav1.NewTime(s.care.Since)
+	s.blocked = s.update.Blocked
+	if drainsForCare(s) {
+		s.blocked, started.NodeDrainStartTime = s.care.Blocked, metav1.NewTime(s.care.Since)
 		if s.care.Maintenance {
 			drainTimeout = nil // its user takes the end of the drain as proof
 		}

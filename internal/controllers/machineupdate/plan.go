@@ -62,7 +62,7 @@ func decide(s state) plan.Decision {
 		return cleanUp(s)
 	case needsBuild(s):
 		return awaitBuild(s)
-	case s.expired() && s.record.Cancelable():
+	case s.expired() && s.record.Cancelable() && !s.record.Blocked:
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged)
 	case s.expired() && s.Machine.Annotations[inplace.RetryAnnotation] == s.record.ID:
 		return s.fail(s.timedOut("a user has ended the wait"), true)

@@ -90,6 +90,9 @@ type Record struct {
 	// Reverting is true while the node rolls back by itself, and TimedOut if the update has failed after the deadline of a step.
 	Reverting bool `json:"reverting,omitempty"`
 	TimedOut  bool `json:"timedOut,omitempty"`
+	// Blocked is true while the drain cannot end. The Node then has no cordon, and the step no deadline. Tried is a drains.Fingerprint.
+	Blocked bool   `json:"blocked,omitempty"`
+	Tried   string `json:"tried,omitempty"`
 	// Detail is the progress within the step, and Problem the cause of the failure.
 	Detail  string `json:"detail,omitempty"`
 	Problem string `json:"problem,omitempty"`
@@ -150,6 +153,7 @@ func DataVersion(machine *clusterv1.Machine) string {
 func (r Record) At(step Step, now time.Time) Record {
 	r.Step, r.Since, r.Detail = step, now.UTC().Truncate(time.Second), ""
 	r.Interrupted, r.Resumed, r.Reverting = false, time.Time{}, false
+	r.Blocked, r.Tried = false, ""
 	return r
 }
 

@@ -70,7 +70,7 @@ func Of(object *configv1.ClusterSettings) Values {
 		effective.Encrypt: spec.Network.Encrypt, effective.NodeAddresses: spec.LoadBalancer.NodeAddresses,
 		effective.ClosePorts: spec.Network.CloseInternalPorts, effective.Policies: spec.Network.Policies,
 		effective.SafeDefaults: spec.SafeDefaults, effective.Workerless: spec.RunPodsWithoutWorkers,
-		effective.Moves: spec.Volumes.MoveWithRollouts, effective.Outage: spec.Volumes.AllowOutage,
+		effective.Moves: spec.Volumes.MoveWithRollouts, effective.Outage: spec.Volumes.AllowOutage, effective.DrainOutage: spec.Drains.AllowOutage,
 	} {
 		if on != nil {
 			set(field, strconv.FormatBool(*on))

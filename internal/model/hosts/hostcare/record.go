@@ -79,6 +79,9 @@ type Record struct {
 	Rejoin bool `json:"rejoin,omitempty"`
 	// BootID is that of the host after its patch.
 	BootID string `json:"bootID,omitempty"`
+	// Blocked is true while the drain cannot end. The Node then has no cordon, and a reboot is Waiting. Tried is a drains.Fingerprint.
+	Blocked bool   `json:"blocked,omitempty"`
+	Tried   string `json:"tried,omitempty"`
 	// Detail is the progress within the step, or the cause of a failure.
 	Detail string `json:"detail,omitempty"`
 }
@@ -125,6 +128,7 @@ func (r Record) PatchID() string { return fmt.Sprintf("%sx%d", r.Run, r.Attempt)
 // At returns the Record at the start of a step.
 func (r Record) At(step Step, now time.Time) Record {
 	r.Step, r.Since, r.Detail = step, now.UTC().Truncate(time.Second), ""
+	r.Blocked, r.Tried = false, ""
 	return r
 }
 

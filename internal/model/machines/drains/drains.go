@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package drains has the way past a PodDisruptionBudget that blocks a drain. The Machine's controller offers it in its outcome, because
-// commands do not read the Pods of workload clusters.
+// Package drains decides whether the Pods of a Node can leave it, and has the ways past a PodDisruptionBudget that blocks a drain
+// (docs/adr/0124-drains-that-cannot-end.md). The Machine's controller offers them in its outcome, because commands do not read the Pods of
+// workload clusters.
 package drains
 
 import (

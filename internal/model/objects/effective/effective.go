@@ -27,6 +27,7 @@ const (
 	Workerless    = "runPodsWithoutWorkers"
 	Moves         = "volumes.moveWithRollouts"
 	Outage        = "volumes.allowOutage"
+	DrainOutage   = "drains.allowOutage"
 	Strategy      = "updateStrategy"
 	Behavior      = "behavior"
 )
@@ -85,6 +86,7 @@ type Settings struct {
 	RegistriesSecret              Setting[string]
 	RunPodsWithoutWorkers         Setting[bool]
 	MoveWithRollouts, AllowOutage Setting[bool]
+	DrainOutage                   Setting[bool]
 	Behavior                      Setting[string]
 
 	// Read these from the control plane or the MachineDeployment. They get a copy of the Cluster's record, and have annotations of their own.
@@ -112,6 +114,7 @@ func Of(object metav1.Object) Settings {
 		RunPodsWithoutWorkers: r.equals(Workerless, "true", "slipway.dev/run-pods-without-workers"),
 		MoveWithRollouts:      r.equals(Moves, "true", ""),
 		AllowOutage:           r.equals(Outage, "true", ""),
+		DrainOutage:           r.equals(DrainOutage, "true", ""),
 		Behavior:              r.recorded(Behavior),
 		UpdateStrategy:        r.text(Strategy, "slipway.dev/update-strategy"),
 		SafeDefaults:          r.equals(SafeDefaults, "true", "slipway.dev/safe-defaults"),

@@ -18,7 +18,7 @@ func (s Settings) Texts() map[string]Setting[string] {
 	}
 	for field, on := range map[string]Setting[bool]{
 		Policies: s.NetworkPolicies, ClosePorts: s.CloseInternalPorts, SafeDefaults: s.SafeDefaults, Workerless: s.RunPodsWithoutWorkers,
-		Moves: s.MoveWithRollouts, Outage: s.AllowOutage, Encrypt: s.Encrypt, NodeAddresses: s.NodeAddresses,
+		Moves: s.MoveWithRollouts, Outage: s.AllowOutage, Encrypt: s.Encrypt, NodeAddresses: s.NodeAddresses, DrainOutage: s.DrainOutage,
 	} {
 		all[field] = with(on, strconv.FormatBool(on.Value))
 	}
@@ -42,7 +42,7 @@ func Default(field string) string {
 		return "Replace"
 	case Behavior:
 		return "Slipway"
-	case Policies, ClosePorts, Encrypt, NodeAddresses, SafeDefaults, Workerless:
+	case Policies, ClosePorts, Encrypt, NodeAddresses, SafeDefaults, Workerless, DrainOutage:
 		return "false"
 	}
 	return "" // a VolumePolicy decides on volumes

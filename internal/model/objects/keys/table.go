@@ -41,6 +41,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/continue-without", On: "ClusterClass, HelmChartProxy, MaintenancePolicy, ClusterSettings", Role: Request, Type: list},
 	{Name: "slipway.dev/check", On: "Host", Role: Request, Type: text},
 	{Name: "slipway.dev/maintenance", On: "Host", Role: Request, Type: outage},
+	{Name: "slipway.dev/allow-outage", On: "Machine", Role: Request, Type: text},
 	{Name: "slipway.dev/discard-volumes", On: "Machine", Role: Request, Type: list, Destroys: true},
 	{Name: "slipway.dev/reinstall-addon", On: "Machine", Role: Request, Type: text, Destroys: true},
 	{Name: "slipway.dev/retry-update", On: "Machine", Role: Request, Type: text},

@@ -181,6 +181,9 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forParts(cause); steps != nil {
 		return steps
 	}
+	if steps := a.forEndlessDrain(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forHostCare(cause); steps != nil {
 		return steps
 	}

@@ -10,6 +10,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines/drains"
 )
 
 // Effect is the result of running a suggested command.
@@ -52,7 +53,7 @@ var effects = []struct {
 	{Cures, regexp.MustCompile(kubectlPrefix + `(delete pods?|patch|scale|set|rollout (restart|undo)|uncordon) `)},
 	{Cures, regexp.MustCompile(`^kubectl annotate .* '?(` + strings.Join([]string{
 		inplace.RetryAnnotation + "=", helmv1.RetryAnnotation + "=", inplace.StrategyAnnotation + "=" + string(inplace.Only), clusterv1.PausedAnnotation + "-",
-		addons.ReinstallAnnotation + "=",
+		addons.ReinstallAnnotation + "=", drains.ConsentAnnotation + "=",
 	}, "|") + `)`)},
 }
 
