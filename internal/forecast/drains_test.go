@@ -118,6 +118,7 @@ func (r *repository) addGuardedPods(tolerations []corev1.Toleration) {
 	if err := workload.create(a, b, budget); err != nil {
 		r.t.Fatal(err)
 	}
+	workload.disruptionsAllowed[client.ObjectKeyFromObject(budget)] = 1
 	for _, pod := range []*corev1.Pod{a, b} {
 		workload.store.MustModify(workload.store.Find(podKind.GroupKind(), client.ObjectKeyFromObject(pod)), statusSubresource,
 			set(map[string]any{"phase": "Running", "conditions": []any{map[string]any{"type": "Ready", "status": "True"}}}, "status"))

@@ -100,7 +100,7 @@ func TestRebootsPassOverABlockedDrain(t *testing.T) {
 	b.until("the drain", b.at(1, hostcare.Draining))
 	b.pass(time.Minute)
 	b.pass(2 * time.Hour)
-	b.expect("reboot0 reboot2", "its drain is repeated")
+	b.expect("reboot0 reboot2", "cannot end, so it stops no Pod")
 	b.expectError(b.clusters[demoKey].store.Delete(t.Context(), budget), "")
 	b.pass(4 * time.Hour)
 	b.until("the end", b.ended)

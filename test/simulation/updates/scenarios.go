@@ -35,7 +35,7 @@ var scenarios = map[string]core.Scenario{
 	"an upgrade is canceled": {DrawSeed: 0x3f30c2c70bde13e7, Start: core.Small, Steps: []core.Step{
 		core.At(0, OnlyStep, 0, InBoth), core.At(5, diskFullStep, 30*time.Second, 0), core.At(10, MinorStep, 0, InBoth), core.At(20, UndoStep, 0, InBoth),
 	}},
-	// The wait has no deadline, or the update begins without the drain.
+	// The update fails while it is blocked, does not continue by itself, or begins without the drain.
 	"a budget blocks the drain of an update": {DrawSeed: 0xe9498bdc44130d87, Start: core.Small, Steps: []core.Step{
 		core.At(0, OnlyStep, 0, InBoth), core.At(5, "the disruption budget allows no eviction", 32*time.Minute, 0), core.At(10, MinorStep, 0, InBoth),
 	}},

@@ -127,6 +127,9 @@ func (d Drain) obstaclesOf(b *budget, pods []*corev1.Pod, places *places) (found
 			obstacle.Kind = places.lastingKind(pod, b)
 			obstacle.Message = fmt.Sprintf("PodDisruptionBudget %s/%s needs %s, and %s; or relax the budget",
 				b.Namespace, b.Name, plan.Pluralize(int(status.DesiredHealthy), "healthy Pod", "healthy Pods"), stranded)
+		case status.DisruptionsAllowed > 0 && !b.isOutdated():
+			obstacle.Message = fmt.Sprintf("PodDisruptionBudget %s/%s needs more Pods on other Nodes first: repair those Nodes or Pods, or relax the budget",
+				b.Namespace, b.Name)
 		case !conditions.PodReady(pod) && !refusal.Permanent && !b.isOutdated():
 			obstacle.Message += " with unhealthyPodEvictionPolicy: AlwaysAllow"
 			fallthrough
