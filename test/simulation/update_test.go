@@ -20,7 +20,7 @@ func TestUpdateScenarios(t *testing.T) {
 		"a wrong flag is corrected":                        {"at step RolledBack", ""},
 		"a corrected flag cures broken machines":           {"at step Failed", ""},
 		"an upgrade is canceled":                           {"at step Done: version", ""},
-		"a budget blocks the drain of an update":           {"its drain can end now", ""},
+		"a budget blocks the drain of an update":           {"at step Done: version", ""},
 		"a broken machine is replaced":                     {"at step Failed", newMachine},
 		"the last control plane fails":                     {"at step Failed", retry},
 		"a late rollback":                                  {"at step RolledBack", retry},
