@@ -21,10 +21,11 @@ func (t *tool) repairCommand() *cobra.Command {
 		Use: "machine NAME", Short: "Repair the services, manifests or etcd member of a machine, and keep the machine",
 		Long: `Inspect a container or a host, repair the broken part, and wait until the machine works. Its volumes stay.
 
-The command starts stopped services and, on a host, restores deleted static Pod manifests of the control
-plane. It rebuilds a damaged etcd member if the other members are a healthy majority; the old data stays on
-the machine. If it finds none of these faults and the machine still does not work, it restarts containerd and
-the kubelet. Running containers survive that.`,
+The command starts stopped services. On a host, it restores the files, units and kernel settings that Slipway
+has installed, and deleted static Pod manifests of the control plane; your drop-ins stay. It rebuilds a damaged
+etcd member if the other members are a healthy majority; the old data stays on the machine. If it restores
+files, or finds no fault in a machine that does not work, it restarts containerd and the kubelet. Running
+containers survive that. It reports success after a test Pod has started on the Node.`,
 		Example: example + "\n" + example + " --rebuild-etcd",
 		Args:    oneName("Machine"), ValidArgsFunction: t.completeNames(&flags, clustertree.MachineKind),
 		RunE: func(command *cobra.Command, arguments []string) error {

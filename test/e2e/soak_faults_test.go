@@ -41,11 +41,13 @@ var soakFaults = map[string][]soakStep{
 		{name: "etcd-database@", do: zeroEtcd("snap/db"), cause: etcdOfHost, harmless: true},
 		{name: "etcd-log@", do: zeroEtcd("wal/*.wal"), cause: etcdOfHost, harmless: true},
 		{name: "etcd-disk-full@", do: withoutEtcd(fillEtcdDisk), end: withoutEtcd(enlargeEtcdDisk), cause: "space|full", harmless: true},
+		{name: "volume-disk-fills", since: 361, do: (*soak).fillVolumeDisk, changesMachines: true},
 	},
 	"files": {
 		{name: "etcd-folder@", do: withoutEtcd("rm -r /var/lib/etcd/member"), cause: etcdOfHost, harmless: true},
 		{name: "manifest@", do: script("rm /etc/kubernetes/manifests/kube-apiserver.yaml; " + kill("kube-apiserver")), cause: "api.?server", harmless: true},
 		{name: "cni-file@", do: script("rm /etc/cni/net.d/*.conflist"), cause: "HOST"},
+		{name: "installed-files@", since: 361, do: (*soak).damageInstallation, harmless: true},
 		{name: "volume-folder", since: 61, do: (*soak).loseFolder, end: (*soak).restoreMissing, cause: shopClaim},
 	},
 	"processes": {

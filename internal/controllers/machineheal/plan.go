@@ -33,7 +33,7 @@ const (
 // patience limits each step, because a rebuild holds the replacement of all control planes.
 var patience = map[healing.Step]time.Duration{
 	healing.Requested: time.Minute, healing.Starting: time.Minute, healing.Removing: 3 * time.Minute,
-	healing.Joining: 15 * time.Minute, healing.Verifying: 6 * time.Minute,
+	healing.Joining: 15 * time.Minute, healing.Verifying: 6 * time.Minute, healing.Fetching: 2 * time.Minute, healing.Testing: 2 * time.Minute,
 }
 
 var machineKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
@@ -114,6 +114,14 @@ func (s state) next(m Machine) []plan.Action {
 		return s.answerRequest(m)
 	case record.Step == healing.Starting && s.hasPassed(m.Report.Expiry):
 		return s.operate(m, m, healing.Verifying, "renew")
+	case record.Step == healing.Starting && record.Restored && m.damage() != "":
+		return s.operate(m, m, healing.Verifying, "restore", healing.Stamp(m.Machine))
+	case record.Step == healing.Fetching && m.Report.NeedsBundle:
+		return s.operate(m, m, "", "fetch")
+	case record.Step == healing.Fetching:
+		return write(m, record.At(healing.Starting, s.Now))
+	case record.Step == healing.Testing:
+		return s.test(m)
 	case record.Step == healing.Starting:
 		restart := record.ByUser && record.Cause == ""
 		return s.operate(m, m, healing.Verifying, "start", healing.Stamp(m.Machine), fmt.Sprint(restart))
@@ -153,6 +161,8 @@ func (s state) needsUser(m Machine, found finding) string {
 	case found.reason == healing.ExpiredReason && slices.ContainsFunc(s.Machines, func(other Machine) bool { return renewsAll(other.record(), m.record()) }):
 	case found.reason == healing.ExpiredReason:
 		return "it renews the certificates of all control planes, and restarts their API servers"
+	case found.reason == healing.FilesDamagedReason:
+		return "it restarts containerd and the kubelet"
 	case !m.Checked:
 		return "no MachineHealthCheck repairs this Machine"
 	case metav1.HasAnnotation(m.ObjectMeta, clusterv1.RemediateMachineAnnotation):
@@ -194,7 +204,7 @@ func (s state) answerRequest(m Machine) []plan.Action {
 		}
 		return s.beginRebuild(m, record, found)
 	case s.unwell(m) == "":
-		return write(m, record.At(healing.Done, s.Now))
+		return s.finish(m)
 	case record.Started:
 		return s.wait(m, s.unwell(m))
 	default:
@@ -203,7 +213,9 @@ func (s state) answerRequest(m Machine) []plan.Action {
 }
 
 func (s state) beginStart(m Machine, record healing.Record, found finding) []plan.Action {
-	record.Started, record.Cause, record.Renews = true, found.message, found.reason == healing.ExpiredReason
+	record.Started, record.Cause, record.Renews = true, found.message, record.Renews || found.reason == healing.ExpiredReason
+	record.Restored = record.ByUser && m.damage() != "" && found.reason != healing.ExpiredReason
+	record.Replaces = record.Restored && len(m.Report.Damage.Edited) > 0
 	return write(m, record.At(healing.Starting, s.Now))
 }
 
@@ -213,10 +225,33 @@ func (s state) verify(m Machine) []plan.Action {
 	switch rebuilds := !record.Rebuild && (found.reason == healing.EtcdDamagedReason || found.reason == "" && record.Force); {
 	case rebuilds && record.ByUser:
 		return write(m, record.At(healing.Requested, s.Now))
+	case record.ByUser && m.damage() != "" && !record.Restored: // after another repair, or one that began without the request
+		return s.beginStart(m, record, finding{reason: healing.FilesDamagedReason, message: m.damage()})
+	case record.Restored && m.Report.NeedsBundle && !record.Fetched:
+		record.Fetched = true
+		return write(m, record.At(healing.Fetching, s.Now))
 	case rebuilds, found.reason != "" && s.Now.Sub(record.Since) > patience[healing.Starting]:
 		return s.fail(m, found.message)
 	case s.unwell(m) != "":
 		return s.wait(m, s.unwell(m))
 	}
-	return write(m, record.At(healing.Done, s.Now))
+	return s.finish(m)
+}
+
+// finish ends a repair. A Node can be Ready and start no Pod, so a user gets a proof.
+func (s state) finish(m Machine) []plan.Action {
+	record := m.record()
+	if !record.ByUser || !m.Report.TestsPods {
+		return write(m, record.At(healing.Done, s.Now))
+	}
+	record.Tested = true
+	return write(m, record.At(healing.Testing, s.Now))
+}
+
+// test restarts the services once if the Pod fails on a machine that has seemed to work.
+func (s state) test(m Machine) []plan.Action {
+	if record := m.record(); !record.Started && s.LastFailure.Of(command(m, m, "test-pod")) {
+		return s.beginStart(m, record, finding{})
+	}
+	return s.operate(m, m, healing.Done, "test-pod")
 }

@@ -37,12 +37,16 @@ func (s state) wait(m Machine, cause string) []plan.Action {
 	return []plan.Action{inplace.Swap(machineKind, m, healing.RecordAnnotation, records.Encode(record), inplace.DetailReason)}
 }
 
+func command(m, on Machine, args ...string) plan.Action {
+	record := m.record()
+	return plan.Operate{System: healing.System, Reason: cmp.Or(record.Cause, "a user has requested it"), Operation: healing.Operation{
+		Machine: plan.RefTo(machineKind, m), ID: record.ID, Step: record.Step, On: plan.RefTo(machineKind, on), Args: args,
+	}}
+}
+
 // operate runs a command of the agent for m, and then takes m to a step unless that is empty.
 func (s state) operate(m, on Machine, then healing.Step, args ...string) []plan.Action {
-	record := m.record()
-	actions := []plan.Action{plan.Operate{System: healing.System, Reason: cmp.Or(record.Cause, "a user has requested it"), Operation: healing.Operation{
-		Machine: plan.RefTo(machineKind, m), ID: record.ID, Step: record.Step, On: plan.RefTo(machineKind, on), Args: args,
-	}}}
+	record, actions := m.record(), []plan.Action{command(m, on, args...)}
 	if s.LastFailure.Of(actions[0]) {
 		if noted := s.wait(m, s.LastFailure.Message); noted != nil {
 			return noted

@@ -13,6 +13,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -79,7 +80,7 @@ func (m Machine) obstacle() string {
 
 // suspectFrom returns the time from which a Machine is inspected; zero for never.
 func (m Machine) suspectFrom(now time.Time) time.Time {
-	stopped := m.Host != nil && slices.ContainsFunc(m.Host.Status.Findings, func(f hostsv1.Finding) bool { return f.Check == hostsv1.CheckServices })
+	stopped := m.Host != nil && slices.ContainsFunc(m.Host.Status.Findings, hosts.IsRepairable)
 	switch failed := failing(m.Machine); {
 	case m.record().Active():
 		return plan.Earliest(now, m.record().Since)
@@ -135,8 +136,19 @@ func (s state) findingOf(m Machine) finding {
 			found.refusal = "the machine has no copy; put the file back, or replace the Machine"
 		}
 		return found
+	case m.damage() != "":
+		return finding{reason: healing.FilesDamagedReason, message: m.damage()}
 	}
 	return finding{}
+}
+
+// damage describes the installed files that need a repair. An edit counts only during a repair that a user has requested.
+func (m Machine) damage() string {
+	damage := m.Report.Damage
+	if record := m.record(); !record.Active() || !record.ByUser {
+		damage.Edited = nil
+	}
+	return damage.String()
 }
 
 // hasPassed uses the controllers' clock. With that of a machine which is far ahead, a renewal would issue certificates that are not valid yet.

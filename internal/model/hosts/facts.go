@@ -6,6 +6,7 @@ import (
 	"time"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines/healing"
 )
 
 // Facts are the results of an inspection. The zero value of each problem means that the host does not have it.
@@ -52,6 +53,11 @@ type Facts struct {
 	Installed, Stopped bool
 	// StoppedServices are the units of the node that should run and do not.
 	StoppedServices []string
+	// Recorded is true if the host has a record of its installed files, from which Damage differs.
+	Recorded bool
+	Damage   healing.Damage
+	// FileSystems are those of a node that has joined.
+	FileSystems []FileSystem
 	// EndpointUser is the MAC address of a machine outside the cluster that has the virtual IP.
 	EndpointUser string
 	// NodeName is the name in the kubelet's certificate; empty before the join. NamePinned is true if the kubelet ignores the host name.

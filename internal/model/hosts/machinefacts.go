@@ -28,9 +28,7 @@ func FactsOf(host *hostsv1.Host) (list []metav1.Condition) {
 			list = append(list, fact.Condition(facts.Subject{}, ""))
 		}
 	}
-	add(ServicesStopped, func(f hostsv1.Finding) bool {
-		return f.Check == hostsv1.CheckServices && f.Severity == hostsv1.SeverityError
-	})
+	add(ServicesStopped, IsRepairable)
 	add(JumpHostFails, func(f hostsv1.Finding) bool { return f.Cause == hostsv1.CauseJumpHostFails })
 	return list
 }

@@ -21,6 +21,8 @@ func CheckInUse(host *hostsv1.Host, facts Facts) []hostsv1.Finding {
 		f.fail(hostsv1.CheckNetwork, fmt.Sprintf("the machine with the MAC address %s has the cluster's virtual IP", facts.EndpointUser),
 			"create the cluster again with a free address, or remove it from that machine and run \"systemctl restart slipway-endpoint\" on the host")
 	}
+	f.checkInstallation(host, facts)
+	f.checkDisks(host, facts)
 	f.checkChanges(facts)
 	f.checkOperation(facts)
 	return f.list
@@ -43,10 +45,8 @@ func (f *findings) checkChanges(facts Facts) {
 	}
 	if facts.NoForwarding {
 		f.fail(hostsv1.CheckNetwork, "the host does not forward the packets of Pods",
-			"run \"echo 1 > /proc/sys/net/ipv4/ip_forward\" on the host, and remove the contrary setting from /etc/sysctl.conf and /etc/sysctl.d")
-	}
-	if others := slices.DeleteFunc(slices.Clone(facts.Runtimes), func(name string) bool { return name == "containerd" }); len(others) > 0 {
-		f.warn(hostsv1.CheckRuntime, "another container runtime is installed beside the node's: "+strings.Join(others, ", "), "uninstall it")
+			"run \"echo 1 > /proc/sys/net/ipv4/ip_forward\" on the host, and delete the lines that set it to 0 in /etc/sysctl.conf and "+
+				"/etc/sysctl.d; keep the files with slipway in their names")
 	}
 	if facts.CgroupV1 && !slices.Contains(f.ignored, hostsv1.CheckCgroupV2) {
 		f.fail(hostsv1.CheckCgroupV2, "the host now has cgroup v1, which its kubelet refuses", "boot it with systemd.unified_cgroup_hierarchy=1")

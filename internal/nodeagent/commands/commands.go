@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/failover"
 	"github.com/slipway-project/slipway/internal/nodeagent/firewall"
 	"github.com/slipway-project/slipway/internal/nodeagent/heal"
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
@@ -26,6 +27,7 @@ import (
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
 	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | api COMMAND | relay ADDRESS | ports ADDRESS |\n" +
+	"  installed COMMAND PATH... |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -68,6 +70,10 @@ func run(args []string) error {
 	}
 	if len(args) >= 2 && args[0] == "heal" {
 		heal.Run(n, args[1], args[2:], os.Stdout)
+		return n.Err
+	}
+	if len(args) >= 2 && args[0] == "installed" {
+		installed.Run(n, args[1], args[2:])
 		return n.Err
 	}
 	if len(args) == 3 && args[0] == "import" {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/kubeapi"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
@@ -70,7 +71,7 @@ func apply(n *node.Node, given protocol.APIServers) {
 	if !n.Has(givenFile) {
 		n.Store(protocol.ModulesBeforeAPI, strings.Join(n.Entries("/sys/module"), "\n"))
 	}
-	n.Store(givenFile, string(text))
+	installed.Change(n, func() { n.Store(givenFile, string(text)) }, givenFile)
 	n.Fail(lead(n))
 	installUnit(n, apiUnitFile, apiUnitLink, apiUnitText)
 	n.Store(protocol.APIApplied, given.Digest())

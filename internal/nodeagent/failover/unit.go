@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
@@ -40,10 +41,13 @@ func Install(n *node.Node) { installUnit(n, unitFile, unitLink, unitText) }
 
 func installUnit(n *node.Node, file, link, text string) {
 	name := filepath.Base(file)
-	if n.Tree.Text(file) != text {
-		n.Do(func() error { return n.Tree.Write(file, text) })
-	}
-	n.Do(func() error { return n.Tree.Link(link, "../"+name) })
+	installed.Change(n, func() {
+		if n.Tree.Text(file) != text {
+			n.Do(func() error { return n.Tree.Write(file, text) })
+		}
+		n.Do(func() error { return n.Tree.Link(link, "../"+name) })
+	}, file, link)
+	installed.Note(n, protocol.Program)
 	for _, path := range []string{file, filepath.Dir(file), filepath.Dir(link)} {
 		n.Sync(path)
 	}

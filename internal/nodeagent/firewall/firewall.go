@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
@@ -77,14 +78,16 @@ func apply(n *node.Node, rules protocol.Firewall) {
 	}
 	text, err := json.Marshal(request{rules, id})
 	n.Fail(err)
+	installed.Forget(n, rulesFile, unitFile, unitLink)
 	n.Store(rulesFile, string(text))
-	if n.Tree.Text(unitFile) != unitText || !n.Has(unitLink) {
+	if n.Tree.Text(unitFile) != unitText || n.Tree.Resolve(unitLink) != n.Tree.Resolve(unitFile) {
 		n.Do(func() error {
 			return errors.Join(n.Tree.Write(unitFile, unitText), n.Tree.Link(unitLink, "../"+protocol.FirewallUnit))
 		})
 		n.SyncFileSystem("/etc")
 		n.Systemctl("daemon-reload")
 	}
+	installed.Note(n, rulesFile, unitFile, unitLink, protocol.Program)
 	closePorts(n, rules)
 	// The service may be an earlier agent. The lock keeps it from being in the middle of a change.
 	n.Aside().Systemctl("restart", "--no-block", protocol.FirewallUnit)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package heal inspects and repairs single parts of a node: its services, the manifests of its control plane, its certificates, and its etcd member.
-// Each command can be repeated.
+// Package heal inspects and repairs single parts of a node: its installed files, its services, the manifests of its control plane, its certificates,
+// and its etcd member. Each command can be repeated.
 package heal
 
 import (
@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/care"
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/update"
@@ -41,6 +42,13 @@ func Run(n *node.Node, command string, args []string, output io.Writer) {
 		h.inTurn(func() { h.keep(args[0]) })
 	case command == "start" && len(args) == 2:
 		h.inTurn(func() { h.start(args[0], args[1] == "true") })
+	case command == "restore" && len(args) == 1:
+		h.inTurn(func() {
+			installed.Restore(n, true)
+			h.start(args[0], false)
+		})
+	case command == "test-pod":
+		h.startTestPod()
 	case command == "renew":
 		h.inTurn(h.renew)
 	case command == "set-aside" && len(args) == 1:
@@ -96,6 +104,8 @@ func (h heal) inspect() protocol.Parts {
 		}
 	}
 	found.Expiry, found.AuthorityExpiry = h.expiries()
+	found.Damage, found.NeedsBundle = installed.Inspect(h.Node)
+	found.TestsPods = h.staticPods() != ""
 	found.Starting = care.Starting(h.Node)
 	return found
 }
@@ -148,8 +158,14 @@ func (h heal) keep(stamp string) {
 	h.Store(stampFile, stamp)
 }
 
-// start restarts running services only on request. Containers survive that, and the kubelet forgets the delays of crashed ones.
+// start restarts running services only on request, or for restored files. Containers survive that, and the kubelet forgets the delays of
+// crashed ones. It puts missing files back first, because containerd would start with other settings.
 func (h heal) start(stamp string, restart bool) {
+	installed.Restore(h.Aside(), false) // the services may run without it, and the next inspection reports it
+	if h.Has(installed.RestartFile) {
+		h.Systemctl("daemon-reload")
+		restart = true
+	}
 	for _, name := range h.missing() {
 		if kept := node.Manifest(copies, name); h.Get(stampFile) == stamp && h.Has(kept) {
 			h.Put(node.Manifest(node.Manifests, name), node.Manifest(folder, name)+".invalid") // it may be an edit with a typo
@@ -162,4 +178,5 @@ func (h heal) start(stamp string, restart bool) {
 	if restart {
 		h.Systemctl("restart", "--no-block", "containerd.service", "kubelet.service")
 	}
+	h.Remove(installed.RestartFile)
 }

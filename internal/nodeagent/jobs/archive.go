@@ -29,10 +29,12 @@ const expansion = 4
 // unverified is a folder in programFolder and in storeFolder, which may be on different disks. Only root can enter it.
 const unverified = "/unverified"
 
+const layerFolder = programFolder + "/snapshots"
+
 var (
 	checksum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 	// programPaths are the parts of the node archive outside containerd's store.
-	programPaths = []string{binFolder, toolsFolder, programFolder + "/cni", programFolder + "/snapshots", programFolder + "/pause-image"}
+	programPaths = []string{binFolder, toolsFolder, programFolder + "/cni", layerFolder, programFolder + "/pause-image"}
 )
 
 const uploadAgain = "It must be uploaded again; if this repeats, check the host's disk and memory."

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
@@ -41,6 +43,7 @@ func (h *Host) Install() error {
 			func() error { return h.prepareKernel(r, s) },
 			func() error { return h.relabelInstalled(r) },
 			func() error { return h.sync(r.Files.Names(h.tree, true)...) },
+			h.notePrograms,
 			func() error { return h.systemctl("daemon-reload") },
 			func() error { return h.startUnits(s) },
 			func() error { return h.tree.Remove(uploadFolder + "/" + s.Archive) },
@@ -120,11 +123,26 @@ func (h *Host) configure(r *record, s settings) error {
 	if err := h.saveRecord(r); err != nil {
 		return err
 	}
-	if err := h.writeAll(paths, files, links); err != nil {
+	if err := inOrder(func() error { return h.writeAll(paths, files, links) }, func() error { return h.note(paths...) }); err != nil {
 		return err
 	}
 	// The kubelet of a worker logs an error every second without this folder.
 	return os.MkdirAll(h.tree.At(filepath.Dir(apiServerManifest)), 0o755)
+}
+
+// note adds paths to the record that inspections compare with the host.
+func (h *Host) note(paths ...string) error {
+	n := h.asNode()
+	installed.Note(n, paths...)
+	return n.Err
+}
+
+// notePrograms completes the record. The unpacked layers of images belong to containerd.
+func (h *Host) notePrograms() error {
+	n := h.asNode()
+	installed.Note(n, append(slices.DeleteFunc(slices.Clone(programPaths), func(path string) bool { return path == layerFolder }), protocol.HostAgent)...)
+	installed.Complete(n)
+	return n.Err
 }
 
 // installedFiles returns the content of files and the targets of links for the unpacked archive.

@@ -107,11 +107,20 @@ func (h *Host) prepareKernel(r *record, s settings) error {
 			log.Print(err)
 		}
 		h.recordSysctls(r, s)
+		for _, name := range modules {
+			if err := h.note("/sys/module/" + name); err != nil {
+				return err
+			}
+		}
 		if err := h.raiseInotify(r); err != nil {
 			return err
 		}
 	}
-	return h.setSysctl(sysctl{"/proc/sys/net/ipv4/ip_forward", "1"})
+	return h.installSysctl(sysctl{"/proc/sys/net/ipv4/ip_forward", "1"})
+}
+
+func (h *Host) installSysctl(s sysctl) error {
+	return inOrder(func() error { return h.setSysctl(s) }, func() error { return h.note(s.Path) })
 }
 
 // inotifyFile sorts before the files of administrators, who may want more.
@@ -142,9 +151,10 @@ func (h *Host) raiseInotify(r *record) (err error) {
 		func() error { return r.Files.Add(h.tree, undo.Replaced, inotifyFile) },
 		func() error { return h.saveRecord(r) },
 		func() error { return h.tree.Write(inotifyFile, text) },
+		func() error { return h.note(inotifyFile) },
 		func() error {
 			for _, limit := range raised {
-				err = errors.Join(err, h.setSysctl(limit))
+				err = errors.Join(err, h.installSysctl(limit))
 			}
 			return err
 		},

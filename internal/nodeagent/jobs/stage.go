@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
@@ -24,6 +25,8 @@ func (h *Host) Stage(input io.Reader) error {
 		Agent, Archive string
 		Originals      []string
 		Kept           []keptPart
+		// Spare asks for the files of a repair instead, and leaves an update alone.
+		Spare bool
 	}
 	if err := json.NewDecoder(io.LimitReader(input, 32<<20)).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
@@ -36,6 +39,16 @@ func (h *Host) Stage(input io.Reader) error {
 		r, err := h.openRecord(s)
 		if err != nil {
 			return err
+		}
+		if request.Spare {
+			spare := undo.Tree{Root: h.tree.At(protocol.SpareFolder)}
+			return inOrder(
+				func() error { return h.tree.Remove(protocol.SpareComplete) },
+				func() error { return os.RemoveAll(spare.Root) },
+				func() error { return h.stageImage(r, s, spare, request.Agent, request.Archive, request.Kept) },
+				func() error { return h.sync(protocol.SpareFolder) },
+				func() error { return h.tree.Commit(protocol.SpareComplete, strings.NewReader("")) },
+			)
 		}
 		image, originals := undo.Tree{Root: h.tree.At(stageFolder + "/image")}, undo.Tree{Root: h.tree.At(stageFolder + "/originals")}
 		for _, tree := range []undo.Tree{image, originals} {

@@ -11,6 +11,8 @@ type Parts struct {
 	Kept                     string
 	Expiry, AuthorityExpiry  time.Time
 	Etcd                     EtcdMember
+	Damage                   Damage
+	NeedsBundle, TestsPods   bool
 }
 
 // EtcdMember is the state of a machine's own member.

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
@@ -26,6 +27,30 @@ func (u *update) save(path string) {
 		u.Copy(path, saved+path)
 	}
 	u.Add(savedList, path)
+}
+
+// saveEntry makes a rollback return a path's entry in the record of installed files with the path.
+func (u *update) saveEntry(path string) {
+	for _, file := range installed.Files(u.Node, path) {
+		u.save(file)
+	}
+}
+
+// noteUserFiles follows a user who replaces one of Slipway's files, or gives it back.
+func (u *update) noteUserFiles() {
+	for _, path := range slices.Concat(u.Written, u.Removed) {
+		for _, file := range []string{path, u.resolve(path)} {
+			if !installed.Has(u.Node, file) {
+				continue
+			}
+			u.saveEntry(file)
+			if slices.Contains(u.Written, path) || !u.Has(file) {
+				installed.Adopt(u.Node, file)
+			} else {
+				installed.Note(u.Node, file)
+			}
+		}
+	}
 }
 
 // restore skips the manifests of the control plane, which change only while its components are stopped.
@@ -99,6 +124,7 @@ func (u *update) writeFiles() {
 		}
 	}
 	u.syncFiles(append(touched, kubeletDefaults))
+	u.noteUserFiles()
 }
 
 // syncFiles is for the files that another program has written. Some file systems, such as /proc, refuse it.

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
 func (u *update) forward() {
@@ -38,8 +40,11 @@ func (u *update) installPrograms() {
 	}
 	for _, path := range u.Lines(programList) {
 		u.save(path)
+		u.saveEntry(path)
 		u.Put(staged+path, path)
 	}
+	installed.Note(u.Node, u.Lines(programList)...)
+	u.Remove(protocol.SpareComplete, protocol.SpareFolder) // a repair may have left the old programs there
 }
 
 var kubeadmEnv = []string{"KUBEADM_INIT_DRYRUN_DIR=" + rendered}

@@ -25,7 +25,7 @@ const (
 	hostFolder = "/var/lib/slipway/host"
 	folder     = hostFolder + "/update"
 	// hostAgent is the agent that has installed a host. Containers have none.
-	hostAgent  = "/opt/slipway-host/" + protocol.Name
+	hostAgent  = protocol.HostAgent
 	heldLayers = folder + "/layers"
 )
 
@@ -53,13 +53,13 @@ const (
 // The files for a rollback. They outlast failed attempts.
 const (
 	old         = folder + "/old"
-	savedList   = old + "/paths"     // each path before it changes
-	saved       = old + "/tree"      // their copies; a path without one did not exist
-	savedImages = old + "/images"    // the names that have got another image
-	changedList = old + "/changed"   // the user's files that differ
-	restartList = old + "/restarted" // the components that restart
-	dirty       = old + "/dirty"     // the node has changed
-	disturbed   = old + "/disturbed" // services may have restarted
+	savedList   = old + "/paths"       // each path before it changes
+	saved       = old + "/tree"        // their copies; a path without one did not exist
+	savedImages = old + "/images"      // the names that have got another image
+	changedList = old + "/changed"     // the user's files that differ
+	restartList = old + "/restarted"   // the components that restart
+	dirty       = protocol.UpdateDirty // the node has changed
+	disturbed   = old + "/disturbed"   // services may have restarted
 	handingOver = old + "/handover"
 	copied      = old + "/copied"   // the copy of etcd is from before these attempts
 	crossing    = old + "/crossing" // the image of an etcd whose start is the point of no return

@@ -62,12 +62,24 @@ func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, 
 		return "", err
 	case last.Step != healing.Done:
 		return "", fmt.Errorf("Machine %s is not repaired: %s", key.Name, cmp.Or(last.Detail, "its record was removed"))
-	case last.Rebuild:
-		return fmt.Sprintf("The etcd member of Machine %s is rebuilt. Any old data is in its data directory, as member.before-rebuild-%d.", key.Name, last.ID), nil
-	case last.Started:
-		return fmt.Sprintf("Machine %s works again.", key.Name), nil
 	}
-	return fmt.Sprintf("Machine %s works, and needs no repair.", key.Name), nil
+	return repairResult(key.Name, last), nil
+}
+
+func repairResult(machine string, last healing.Record) string {
+	text := fmt.Sprintf("Machine %s works, and needs no repair.", machine)
+	if last.Rebuild {
+		text = fmt.Sprintf("The etcd member of Machine %s is rebuilt. Any old data is in its data directory, as member.before-rebuild-%d.", machine, last.ID)
+	} else if last.Started {
+		text = fmt.Sprintf("Machine %s works again.", machine)
+	}
+	if last.Tested {
+		text += " A test Pod has started on its Node."
+	}
+	if last.Replaces {
+		text += " The host has a copy of each changed file in " + healing.ReplacedFolder + "."
+	}
+	return text
 }
 
 func (r Repair) announcement(machine string) string {

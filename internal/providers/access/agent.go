@@ -22,7 +22,7 @@ import (
 // callScript runs the agent of a version, its first argument. Without one it ends with exitNoAgent, after the architecture and the
 // size of an unfinished upload. Tests set SLIPWAY_ROOT.
 const callScript = `file=${SLIPWAY_ROOT:-}` + protocol.Program + `.$1; shift
-[ ! -x "$file" ] || exec "$file" "$@"
+[ ! -x "$file" ] || [ ! -s "$file" ] || exec "$file" "$@"
 echo "no agent: $(uname -m) $(stat -c %s "$file.part" 2>/dev/null || echo 0)" >&2; exit 76`
 
 const exitNoAgent = 76
@@ -34,7 +34,7 @@ var ErrNoAgent = errors.New("the machine answers, but cannot get the agent")
 // disk's queue. The name of the version comes last, and units use the name without one.
 const sendScript = `link=${SLIPWAY_ROOT:-}` + protocol.Program + `; file=$link.$1
 umask 022; mkdir -p "${link%/*}" && exec 7<"${link%/*}" && flock -w 150 7 || exit
-[ ! -x "$file" ] || exec cat >/dev/null
+[ ! -x "$file" ] || [ ! -s "$file" ] || exec cat >/dev/null
 timeout 120 dd of="$file.part" bs=1M seek="$2" iflag=fullblock oflag=seek_bytes,dsync conv=notrunc status=none || exit
 [ "$(stat -c %s "$file.part")" -ge "$3" ] || { echo "it was cut off, and is continued" >&2; exit 1; }
 [ "$(sha256sum <"$file.part" | cut -c 1-64)" = "$4" ] || { rm "$file.part"; echo "it was damaged, and is sent again" >&2; exit 1; }

@@ -36,6 +36,8 @@ type Staging struct {
 	Version, Image string
 	// Programs asks for the folder image: programs, their configuration and containerd's store, at the paths of a new machine.
 	Programs bool
+	// Spare puts them into protocol.SpareFolder of a host instead, for a repair.
+	Spare bool
 	// Written are the paths that the update writes. The folder originals gets each path of Removed that a new machine has.
 	Written, Removed []string
 }

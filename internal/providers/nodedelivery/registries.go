@@ -18,14 +18,17 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons/delivery"
 	"github.com/slipway-project/slipway/internal/model/addons/registries"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // registriesPrologue restarts containerd without stopping containers. It only warns of a plugin that refuses its settings, so ctr is asked.
-const registriesPrologue = `umask 077
+// The files have no entries in the record of a host while they change.
+const registriesPrologue = protocol.NoteScript + `umask 077
 folder=` + registries.Folder + ` dropin=/etc/containerd/conf.d/slipway-registries.toml
 exec 7</etc/containerd; flock -w 60 7 || fail "another change of the registry settings does not end"
+installed forget "$folder" "$dropin"
 restart() {
   systemctl reset-failed containerd; systemctl restart containerd && ! ctr plugins list | grep -q 'cri.* error'
 }
@@ -36,7 +39,7 @@ restart() {
 // The config.toml of earlier versions gets imports, and keeps its time, by which updates in place recognize an unedited file.
 // Unchanged settings are checked too, because a bootstrap or an update in place may have written the user's own config.toml since.
 const setScript = registriesPrologue + `mkdir -p "$folder"; mkdir -p -m 755 "${dropin%/*}"
-trap 'for old in "$folder"/files.*; do [ "$old" -ef "$folder/current" ] || rm -rf "$old"; done' EXIT
+trap 'for old in "$folder"/files.*; do [ "$old" -ef "$folder/current" ] || rm -rf "$old"; done; installed note "$folder" "$dropin"' EXIT
 new=$(mktemp -d "$folder/files.XXXXXX")
 while read -r name content && [ "$name" != end ]; do
   file=$new/$name; mkdir -p "${file%/*}"

@@ -64,7 +64,11 @@ func (h *Healer) Inspect(ctx context.Context, machine *clusterv1.Machine) (repor
 
 // Operate performs one operation.
 func (h *Healer) Operate(ctx context.Context, operation plan.Operation) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*commandTimeout)
+	limit := 2 * commandTimeout
+	if fetches(operation) {
+		limit = prepareTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	on, err := h.Nodes.connect(ctx, operation.Target())
 	switch operation := operation.(type) {
@@ -102,5 +106,23 @@ func (h *Healer) run(ctx context.Context, on target, operation healing.Operation
 	if err != nil {
 		return err
 	}
+	if fetches(operation) {
+		return fetch(ctx, on)
+	}
 	return h.Nodes.Agent.Run(ctx, on.node, access.Call{Args: append([]string{"heal"}, operation.Args...)})
+}
+
+func fetches(operation plan.Operation) bool {
+	command, ok := operation.(healing.Operation)
+	return ok && command.Step == healing.Fetching
+}
+
+// fetch sends the programs that a host lacks, for about a minute. The next call continues it.
+func fetch(ctx context.Context, on target) error {
+	for began := time.Now(); time.Since(began) < commandTimeout; {
+		if done, err := on.node.Updater.Stage(ctx, access.Staging{Version: on.machine.Spec.Version, Programs: true, Spare: true}); done || err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -55,6 +55,11 @@ type Report struct {
 	// Expiry is the first one among the certificates of a control plane, and AuthorityExpiry among their CAs. Both are zero on a worker.
 	Expiry, AuthorityExpiry time.Time
 	Etcd                    Member
+	// Damage is empty in a container, and on a host without a record. NeedsBundle is true if the host has no intact copy of a damaged file.
+	Damage      Damage
+	NeedsBundle bool
+	// TestsPods is false if the kubelet runs no static Pods.
+	TestsPods bool
 }
 
 // Member is the state of a machine's own etcd member.

@@ -29,6 +29,7 @@ const (
 	EtcdDamagedReason     = "EtcdMemberDamaged"
 	ServiceStoppedReason  = "ServiceStopped"
 	ManifestMissingReason = "ManifestMissing"
+	FilesDamagedReason    = "FilesDamaged"
 	DiskFullReason        = "DiskFull"
 	ExpiredReason         = clusterv1.CertificatesExpiredReason
 	RepairingReason       = "Repairing"
@@ -57,12 +58,15 @@ func NeedsUser(conditions []metav1.Condition) bool {
 type Step string
 
 // The steps in their order. Starting is for services, manifests and certificates, Removing and Joining for an etcd member.
+// Fetching gets programs for another Starting. Testing ends a repair that a user has requested.
 const (
 	Requested Step = "Requested"
 	Starting  Step = "Starting"
+	Fetching  Step = "Fetching"
 	Removing  Step = "Removing"
 	Joining   Step = "Joining"
 	Verifying Step = "Verifying"
+	Testing   Step = "Testing"
 	Done      Step = "Done"
 	Failed    Step = "Failed"
 	// Unknown is never written: the Record is unreadable, and counts as a rebuild until a user requests a repair.
@@ -72,6 +76,7 @@ const (
 var descriptions = map[Step]string{
 	Requested: "inspecting the machine", Starting: "starting its services", Removing: "removing its etcd member and setting the data aside",
 	Joining: "copying etcd's data from the other members", Verifying: "waiting for its Node and components", Done: "repaired", Failed: "not repaired",
+	Fetching: "sending intact programs to the host", Testing: "starting a test Pod",
 }
 
 // Record is one repair, with the times of earlier ones. The zero value is none.
@@ -89,6 +94,12 @@ type Record struct {
 	Member  uint64 `json:"member,omitempty,string"`
 	// Renews is true if the finding is that the certificates have expired.
 	Renews bool `json:"renews,omitempty"`
+	// Restored is true if it restores installed files, and Replaces if some of them were edited.
+	Restored bool `json:"restored,omitempty"`
+	Replaces bool `json:"replaces,omitempty"`
+	// Fetched is true from the step Fetching on, and Tested from Testing on.
+	Fetched bool `json:"fetched,omitempty"`
+	Tested  bool `json:"tested,omitempty"`
 	// Interrupted is true if it has failed in the step Removing, which can leave the member removed and its data in place.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Cause is the finding, and Detail the reason for a wait or a failure.

@@ -233,6 +233,8 @@ func (a analysis) risks() (list []Problem) {
 		list = append(list, lackingTemplate(object)...)
 		if len(a.Machines) == 0 { // they were not read
 			add(object, hostsv1.HostHealthyCondition)
+			add(object, hosts.DiskSpaceCondition)
+			add(object, hosts.UneditedCondition)
 		}
 		if a.isControlPlane(object) && isReady(object) && len(a.faults(faultRules...)) == 0 {
 			// A member has no Machine, or a component has never started.

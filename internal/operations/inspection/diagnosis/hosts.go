@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/objects/outcomes"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
@@ -35,6 +36,18 @@ func unhealthyHosts(tree clustertree.Tree, object clustertree.Object) []Problem 
 		}
 		if tree.Infrastructure == nil || HeldBy(tree, clustertree.Of(tree.Infrastructure), outcomes.Blocked).Awaited.Name != tree.HostOf(machine.Name) {
 			list = append(list, having(clustertree.Of(infra), metav1.ConditionFalse, hostsv1.HostHealthyCondition)...)
+		}
+	}
+	return list
+}
+
+// hostWarnings returns the edited files and filling disks of a Cluster, or of the Machine that an object is or belongs to.
+func hostWarnings(tree clustertree.Tree, object clustertree.Object) (list []Problem) {
+	own := machineOf(tree, object)
+	for _, machine := range tree.Machines {
+		concerned := object.Kind == clustertree.ClusterKind.Kind || own != nil && own.Name == machine.Name
+		if infra := tree.InfraMachines[machine.Name]; concerned && infra != nil && machine.DeletionTimestamp == nil {
+			list = append(list, having(clustertree.Of(infra), metav1.ConditionFalse, hosts.DiskSpaceCondition, hosts.UneditedCondition)...)
 		}
 	}
 	return list

@@ -170,7 +170,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 		if condition.Type == clusterv1.ReconcilingCondition {
 			continue // it repeats the others
 		}
-		if condition.Type == hosts.BundleCondition {
+		if hosts.IsWarning(condition.Type) {
 			continue // a warning, which must end no wait
 		}
 		if windows.IsHold(condition.Reason) {

@@ -23,7 +23,7 @@ import (
 // Warnings returns the problems of an object that remain until a user acts, although it may be ready now.
 func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	warnings := slices.Concat(controlPlaneWarnings(tree, object), unhealthyHosts(tree, object), blockedCharts(tree, object))
-	warnings = slices.Concat(warnings, settingWarnings(tree, object), refusedServices(object))
+	warnings = slices.Concat(warnings, settingWarnings(tree, object), refusedServices(object), hostWarnings(tree, object))
 	warnings = append(warnings, having(object, metav1.ConditionTrue, clusterv1.FieldsIgnoredCondition)...)
 	warnings = append(warnings, having(object, metav1.ConditionFalse, etcdv1.EtcdSnapshotCurrentCondition, storagev1.VolumeBackupsCurrentCondition)...)
 	return slices.Concat(warnings, invalidStrategies(tree, object), mistypedSettings(tree, object), failedDeliveries(tree, object))

@@ -158,6 +158,8 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 		return a.forNewVolumes(cause)
 	case cause.Condition.Type == hosts.BundleCondition:
 		return a.forHostMachine(cause)
+	case hosts.IsWarning(cause.Condition.Type):
+		return a.forHostWarning(cause)
 	}
 	return a.withBackups(cause, a.guarded(lossesLast(a.withLastResort(cause, a.candidates(cause)))))
 }

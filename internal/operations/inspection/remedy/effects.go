@@ -49,7 +49,7 @@ var effects = []struct {
 	{Looks, regexp.MustCompile(`^slipway (get|describe|why|logs|status|host check|volume backups|rollout status|\w+ list)\b|^docker (ps|logs|info)\b`)},
 	{Looks, regexp.MustCompile(kubectlPrefix + `(get|describe|logs) `)},
 	{Cures, regexp.MustCompile(`^slipway (repair|image build|addons enable|rollout resume|down) |^slipway .* --(done|retry)\b|^docker unpause `)},
-	{Cures, regexp.MustCompile(`^slipway volume (move|backup) \S+ --cluster \S+( -n \S+)?$`)},
+	{Cures, regexp.MustCompile(`^slipway volume (move|backup) \S+ --cluster \S+( -n \S+)?( --allow-outage)?$`)},
 	{Cures, regexp.MustCompile(kubectlPrefix + `(delete pods?|patch|scale|set|rollout (restart|undo)|uncordon) `)},
 	{Cures, regexp.MustCompile(`^kubectl annotate .* '?(` + strings.Join([]string{
 		inplace.RetryAnnotation + "=", helmv1.RetryAnnotation + "=", inplace.StrategyAnnotation + "=" + string(inplace.Only), clusterv1.PausedAnnotation + "-",

@@ -49,6 +49,7 @@ func status(s Snapshot, outcome plan.Outcome) hostsv1.HostMachineStatus {
 		claimed, bootstrap, healthy, deleting, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.HostMachine)))...)
 	if isPlaced(s) {
 		next.Conditions = append(next.Conditions, conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, hosts.FactsOf(s.Host)...)...)
+		next.Conditions = append(next.Conditions, conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, hosts.WarningsOf(s.Host)...)...)
 	}
 	if s.LacksBundle {
 		lacks := conditions.False(hosts.BundleCondition, hostsv1.BundleNotAvailableReason,

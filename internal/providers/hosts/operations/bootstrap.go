@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
@@ -129,9 +130,14 @@ func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []s
 			}
 		}
 	}
-	steps = append(cloudconfig.WithMirrorPodCheck(cloudconfig.WithKubeletRestart(steps)), cloudconfig.KeepNodeName{})
+	steps = append(cloudconfig.WithMirrorPodCheck(cloudconfig.WithKubeletRestart(steps)), settle, cloudconfig.KeepNodeName{})
 	steps = cloudconfig.WithQuickStaticPods(cloudconfig.WithNodeAddress(steps, operation.Settings.NodeAddress))
 	return cloudconfig.WithProviderID(steps, operation.ProviderID)
+}
+
+// settle follows the user's commands, so that their changes of Slipway's files stay. The agent of an older bundle has no record.
+var settle = cloudconfig.Setup{
+	What: "record the installed files", Script: "[ ! -e " + protocol.InstalledFolder + "/complete ] || " + protocol.HostAgent + " installed settle || true",
 }
 
 // heldNode runs commands only while the host has a claim.

@@ -104,6 +104,7 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 		facts.NodeName, facts.NamePinned = nodeName(r["kubelet-certificate"]), r.has("pinned")
 		// An agent of the Pod network that cannot write ip_forward enables each link instead.
 		facts.NoForwarding = r.value("forwarding") == "0" && r.value("link-forwarding") != "1"
+		addInstallation(&facts, r)
 		facts.EndpointUser = r.value("endpoint-user")
 		holdsEndpoint := r.has("endpoint") && !slices.Contains(r["done"], "handover")
 		reboots := r.value("unit "+protocol.RebootUnit) == "active"

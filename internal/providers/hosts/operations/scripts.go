@@ -206,4 +206,4 @@ done
 for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/* "$root"/var/lib/etcd/*; do
   [ ! -e "$path" ] || [ "${path##*/}" = lost+found ] || echo "leftover=${path#"$root"}"
 done
-` + moduleTrial + lastRules + protocol.RebootRequiredScript + `echo end=`
+` + protocol.InstalledScript + diskScript + moduleTrial + lastRules + protocol.RebootRequiredScript + `echo end=`

@@ -16,15 +16,15 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
-// stageScript has the arguments id and the hash of the uploaded agent, which reads standard input. The installed one may be too old.
-// /var may forbid programs.
+// stageScript has the arguments id, the hash of the uploaded agent, and a command that it must have. It reads standard input. The
+// installed one may be too old. /var may forbid programs.
 const stageScript = `hold "$1"
 rm -f "$dir"/incoming/programs-*
 file=$dir/incoming/$2
 if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "the agent was damaged on its way, and is sent again"; fi
 trap 'rm -f "$agent.next"' EXIT
 rm -f "$agent.next" && cp "$file" "$agent.next" && chmod 0755 "$agent.next" || exit
-"$agent.next" 2>&1 | grep -qw stage || fail "the bundle is from an earlier version of Slipway; build it again with slipway image build --hosts"
+"$agent.next" 2>&1 | grep -qw "${3:-stage}" || fail "the bundle is from an earlier version of Slipway; build it again with slipway image build --hosts"
 "$agent.next" stage && rm -f "$file"`
 
 // updater implements access.Updater.
@@ -65,7 +65,10 @@ func (u updater) Stage(ctx context.Context, staging access.Staging) (bool, error
 		return false, err
 	}
 	claimID, architecture := u.host.Spec.Claim.ID, u.host.Status.System.Architecture
-	if _, err := record(ctx, node, claimID, changes{Paths: staging.Written}); err != nil || !staging.Programs && len(staging.Removed) == 0 {
+	needed := "stage"
+	if staging.Spare { // the installed agent may be the damaged file
+		needed = "installed"
+	} else if _, err := record(ctx, node, claimID, changes{Paths: staging.Written}); err != nil || !staging.Programs && len(staging.Removed) == 0 {
 		return err == nil, err
 	}
 	bundle, err := bundles.Find("", staging.Version, architecture)
@@ -86,8 +89,10 @@ func (u updater) Stage(ctx context.Context, staging access.Staging) (bool, error
 			return false, err
 		}
 	}
-	request, _ := json.Marshal(map[string]any{"agent": bundle.Agent.SHA256, "archive": archive.SHA256, "kept": kept, "originals": staging.Removed}) // plain values
-	_, err = run(ctx, node, "InstallationFailed", stageScript, bytes.NewReader(request), claimID, bundle.Agent.SHA256)
+	request, _ := json.Marshal(map[string]any{ // plain values
+		"agent": bundle.Agent.SHA256, "archive": archive.SHA256, "kept": kept, "originals": staging.Removed, "spare": staging.Spare,
+	})
+	_, err = run(ctx, node, "InstallationFailed", stageScript, bytes.NewReader(request), claimID, bundle.Agent.SHA256, needed)
 	return err == nil, err
 }
 

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package heal
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
+)
+
+// kubelet has the container of an earlier test Pod, and starts another for a valid manifest unless it is broken.
+type kubelet struct {
+	node.Linux
+	h         heal
+	now       time.Time
+	broken    bool
+	sandboxes int
+}
+
+const testManifest = node.Manifests + "/" + testPod + ".yaml"
+
+func (k *kubelet) Now() time.Time        { return k.now }
+func (k *kubelet) Sleep(d time.Duration) { k.now = k.now.Add(d) }
+
+func (k *kubelet) Exec(_ context.Context, _ []string, argv ...string) (string, error) {
+	switch command := strings.Join(argv, " "); {
+	case argv[0] == "journalctl":
+		return `E0108 "Error syncing pod" err="runc: not found" pod="kube-system/slipway-test-a"`, nil
+	case strings.Contains(command, "images list"):
+		return "registry.k8s.io/etcd:3\nregistry.k8s.io/pause:3.10\n", nil
+	case strings.Contains(command, "tasks list"):
+		return "old 1 RUNNING\nnew 2 RUNNING\n" + strings.Repeat("sandbox 3 RUNNING\n", k.sandboxes), nil
+	case strings.Contains(command, "==sandbox"):
+		return "sandbox", nil
+	case !k.broken && k.h.Pod(testManifest).Main().Image == "registry.k8s.io/pause:3.10":
+		return "old new", nil
+	}
+	return "old", nil
+}
+
+func TestPodMustStart(t *testing.T) {
+	for want, k := range map[string]*kubelet{"<nil>": {}, "runc: not found": {broken: true}, "no room": {sandboxes: 110}} {
+		k.h = newMachine(t)
+		k.h.System = k
+		k.h.Store("/var/lib/kubelet/config.yaml", "staticPodPath: "+node.Manifests)
+		if err := k.h.try("test-pod"); !strings.Contains(fmt.Sprint(err), want) || k.h.Has(testManifest) {
+			t.Errorf("got %v, want %q and no manifest", err, want)
+		}
+	}
+}
