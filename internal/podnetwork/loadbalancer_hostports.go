@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// podsInterval applies while no Service asks for a port. A list of Pods then serves only for warnings.
+// podsInterval applies while no Service can get a further port. A list of Pods then serves only for warnings.
 const podsInterval = time.Minute
 
 // podPort is a hostPort of a Pod.
@@ -64,15 +64,18 @@ func (s balancerState) rivalsFor(service *corev1.Service, port corev1.ServicePor
 	return rivals
 }
 
-// asksForPort reports whether a Service could get a port in this pass.
-func asksForPort(service corev1.Service) bool {
-	return isBalanced(&service) &&
-		slices.ContainsFunc(service.Spec.Ports, func(port corev1.ServicePort) bool { return !slices.Contains(heldPorts(&service), portName(port)) })
+// grantsPort reports whether a Service gets a further port unless a Pod has it. A Service that stays refused for another reason must not
+// cause a list of all Pods in each pass.
+func (s balancerState) grantsPort() bool {
+	s.hostPorts = nil
+	return slices.ContainsFunc(planBalancer(s), func(v serviceStatus) bool {
+		return slices.ContainsFunc(v.held, func(port string) bool { return !slices.Contains(heldPorts(v.service), port) })
+	})
 }
 
 // readHostPorts reads in pages, and keeps no Pod. A cluster from an earlier version lacks the right, and continues without host ports.
 func (b *balancer) readHostPorts(ctx context.Context, s *balancerState) error {
-	if !slices.ContainsFunc(s.services, asksForPort) && s.now.Sub(b.podsRead) < podsInterval {
+	if !s.grantsPort() && s.now.Sub(b.podsRead) < podsInterval {
 		return nil
 	}
 	b.podsRead = s.now

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,5 +61,24 @@ func TestLaterHostPortGetsAWarning(t *testing.T) {
 	later.addEdge()
 	if events := later.hiddenPods(); len(first.hiddenPods()) > 0 || len(events) != 1 || !strings.Contains(events[0].Message, "shop/web has port 80/TCP") {
 		t.Errorf("got %v and %v", first.hiddenPods(), events)
+	}
+}
+
+func TestRefusedServiceNeedsNoListOfPods(t *testing.T) {
+	s := threeServers()
+	s.setPorts(0, 443)
+	s.settle()
+	s.addService("ssh", 22)
+	s.addService("both", 80, 443)
+	s.settle()
+	needsPods := s.grantsPort()
+	s.addEdge()
+	if needsPods || slices.ContainsFunc(planBalancer(*s), func(v serviceStatus) bool { return !v.isCurrent() }) {
+		t.Errorf("Pods are needed: %t; with them, the result is %s", needsPods, s.settle())
+	}
+	s.addService("waiting", 80)
+	s.settle()
+	if !s.grantsPort() {
+		t.Error("a Service that waits for the port of a Pod would get it in a pass without Pods")
 	}
 }

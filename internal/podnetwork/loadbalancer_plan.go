@@ -54,7 +54,7 @@ type balancerState struct {
 	nodes    []corev1.Node
 	// endpoints are by NAMESPACE/NAME, for the Services with externalTrafficPolicy Local.
 	endpoints map[string][]discoveryv1.Endpoint
-	// hostPorts are current if a Service asks for a port that it does not hold.
+	// hostPorts are current if grantsPort is true.
 	hostPorts []podPort
 	// ipvs is the mode in kube-proxy's ConfigMap, which was last written at proxyChanged.
 	ipvs         bool
@@ -169,7 +169,9 @@ func (s balancerState) refusal(service *corev1.Service, holders map[string]strin
 			return reasonTaken, fmt.Sprintf("Service %s has port %s on the nodes' addresses; choose another port, or put both behind one Ingress",
 				holder, portName(port))
 		}
-		// A Pod that comes later takes no address from a Service.
+	}
+	// Pods come last, so that the other refusals read the same without a list of Pods. A later Pod takes no address from a Service.
+	for _, port := range service.Spec.Ports {
 		if rivals := s.rivalsFor(service, port); len(rivals) > 0 && holders[portName(port)] == "" {
 			return reasonTaken, fmt.Sprintf("Pod %s has port %s as its hostPort; choose another port, or remove that hostPort", rivals[0].key(), portName(port))
 		}
