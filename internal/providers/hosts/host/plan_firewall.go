@@ -28,12 +28,19 @@ func rulesAreDue(s Snapshot) bool {
 		return false
 	case facts.Admitted != nil:
 		return facts.RulesDigest != rules(s).Digest()
-	case addons.Encrypts(s.Cluster), addons.ServesNodeAddresses(s.Cluster):
+	case addons.Encrypts(s.Cluster):
+		return true
+	case addons.ServesNodeAddresses(s.Cluster) && !(facts.Joined && opensFirewall(s)): // the user's own rules may admit fewer clients to the API
 		return true
 	case facts.Joined:
 		return hosts.ClosesPorts(s.Cluster) && (s.Nodes != nil || facts.System.Firewall != "")
 	}
-	return hosts.ClosesPorts(s.Cluster) || facts.System.Firewall != "" && hosts.MayOpen(s.Host)
+	return hosts.ClosesPorts(s.Cluster) || opensFirewall(s)
+}
+
+// opensFirewall reports whether the rules for a host would change its ufw or firewalld.
+func opensFirewall(s Snapshot) bool {
+	return s.Inspection.Facts.System.Firewall != "" && hosts.MayOpen(s.Host)
 }
 
 // rules drop an address only if neither a Host of the cluster nor, provably, one of its Nodes has it.
@@ -84,7 +91,9 @@ func trafficFindings(s Snapshot) []hostsv1.Finding {
 		pods = hosts.PodRanges(s.Cluster)
 	}
 	found := append(hosts.CheckPorts(s.Host, s.Inspection.Facts, s.Others), hosts.CheckPodRules(s.Host, s.Inspection.Facts, pods)...)
-	if s.Cluster != nil && pods == nil && s.Inspection.Facts.Admitted != nil && hosts.MayOpen(s.Host) {
+	// The source ranges of Services work without that range.
+	needsRange := s.Cluster != nil && (hosts.ClosesPorts(s.Cluster) || addons.Encrypts(s.Cluster) || opensFirewall(s))
+	if needsRange && pods == nil && s.Inspection.Facts.Admitted != nil && hosts.MayOpen(s.Host) {
 		found = append(found, hostsv1.Finding{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError,
 			Message: "the firewall's rules need the range of Pods", Remedy: "set spec.clusterNetwork.pods of the Cluster"})
 	}

@@ -55,6 +55,20 @@ func TestRulesFollowTheCluster(t *testing.T) {
 	}
 }
 
+func TestUpdateLeavesNodesWithServicesWorking(t *testing.T) {
+	s := Snapshot{Host: &hostsv1.Host{}, Machine: &hostsv1.HostMachine{}, Cluster: &clusterv1.Cluster{}}
+	s.Host.Spec.Claim, s.Inspection.Facts.Joined = &hostsv1.HostClaim{}, true
+	s.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: effective.NodeAddresses + "=true a", addons.SelectionAnnotation: addons.LoadBalancer}
+	for firewall, isUntouched := range map[string]bool{"": false, "ufw": true} {
+		s.Inspection.Facts.System.Firewall, s.Inspection.Facts.Admitted = firewall, nil
+		due := rulesAreDue(s)
+		s.Inspection.Facts.Admitted = []string{"10.0.0.1"}
+		if found := trafficFindings(s); due == isUntouched || (len(found) == 0) != (firewall == "") {
+			t.Errorf("with the firewall %q, rules are due: %t; with them and no range of Pods, the findings are %v", firewall, due, found)
+		}
+	}
+}
+
 func TestClosedPortsAreReportedWhenTheHostHasTheRules(t *testing.T) {
 	s := Snapshot{Host: &hostsv1.Host{}, Machine: &hostsv1.HostMachine{}, Cluster: &clusterv1.Cluster{}, Nodes: []string{"10.0.0.1"}}
 	s.Inspection.Facts.Admitted = s.Nodes
