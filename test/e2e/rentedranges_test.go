@@ -29,16 +29,13 @@ func (r rentedTest) testSourceRanges(t *testing.T) {
 	r.must(r.w.api.Get(t.Context(), keyOf("limited"), service))
 	nodePort := service.Spec.Ports[0].NodePort
 	r.expectPorts(true, 8090, nodePort)
-	listed := r.slipway("host", "check", r.object(r.servers[0]).Name).stdout
-	logf(t, "%s", listed)
-	expectParts(t, regexp.MustCompile(` +`).ReplaceAllString(listed, " "), "22/TCP SSH", "6443/TCP the Kubernetes API", "8081/TCP hostPort of Pod default/edge-",
-		"8090/TCP Service default/limited", fmt.Sprint(nodePort, "/TCP NodePort of Service default/limited"))
+	r.expectListed([]string{"22/TCP SSH", "6443/TCP the Kubernetes API", "8081/TCP hostPort of Pod default/edge-",
+		"8090/TCP Service default/limited", fmt.Sprint(nodePort, "/TCP NodePort of Service default/limited")})
 
 	permit("192.0.2.1")
 	r.expectPorts(false, 8090, nodePort)
 	r.on(r.servers[0], fmt.Sprintf("timeout 10 bash -c ': </dev/tcp/%s/%d'", r.servers[1].Address, nodePort))
-	listed = r.slipway("host", "check", r.object(r.servers[0]).Name).stdout
-	if strings.Contains(listed, "default/limited") || strings.Contains(listed, "10250/TCP") || !strings.Contains(listed, "Service default/web") {
+	if listed := r.expectListed([]string{"80/TCP Service default/web"}); strings.Contains(listed, "default/limited") || strings.Contains(listed, "10250/TCP") {
 		t.Errorf("slipway host check prints:\n%s", listed)
 	}
 
@@ -47,6 +44,20 @@ func (r rentedTest) testSourceRanges(t *testing.T) {
 		got := r.w.kubectl("", "get", "service", "takes-edge", `-o=jsonpath={.status.conditions[?(@.type=="slipway.dev/Served")].reason}`)
 		return unless(got.stdout+got.stderr, "PortTaken")
 	})
+}
+
+// expectListed repeats the check of the first server, whose attempts have short timeouts. It returns the output with single spaces.
+func (r rentedTest) expectListed(parts []string) (listed string) {
+	eventually(r.t, reportTimeout, "slipway host check lists the open ports", func() string {
+		got := r.slipway("host", "check", r.object(r.servers[0]).Name)
+		listed = regexp.MustCompile(` +`).ReplaceAllString(got.stdout, " ")
+		if !containsAll(listed, parts) {
+			return fmt.Sprintf("want %q in %s", parts, got)
+		}
+		return ""
+	})
+	logf(r.t, "%s", listed)
+	return listed
 }
 
 // expectPorts waits until the ports of each server answer this machine, or do not.
