@@ -27,7 +27,7 @@ import (
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
 	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | api COMMAND | relay ADDRESS | ports ADDRESS |\n" +
-	"  installed COMMAND PATH... |\n" +
+	"  installed COMMAND PATH... | address COMMAND |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -98,6 +98,9 @@ func runWithArgument(n *node.Node, command, argument string) error {
 		failover.RunAPI(n, argument, os.Stdin)
 	case "ports":
 		return tryPorts(argument, os.Stdin, os.Stdout)
+	case "address":
+		signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost connection must not leave the kubelet stopped
+		heal.RunAddress(n, argument, os.Stdin)
 	case "relay":
 		return relay(argument)
 	default:

@@ -89,6 +89,10 @@ func remove(n *node.Node) {
 func lead(n *node.Node) error {
 	n.Locked(protocol.APIFolder, lockPatience, func() {
 		given := readGiven(n)
+		if former, _ := netip.ParseAddr(given.Name); former.Is4() { // the endpoint is an address that its control plane has lost
+			n.Do(func() error { return writeRules(former, netip.AddrPortFrom(chosen(n, given), given.Port)) })
+			return
+		}
 		n.Do(func() error { return errors.Join(addName(n.Tree, given.Name), redirect(given, chosen(n, given))) })
 	})
 	return n.Err

@@ -44,7 +44,7 @@ func localRoute() *netlink.Route {
 
 // redirect sends the host's connections for nameAddress to a server, from the node's address.
 func redirect(given protocol.APIServers, server netip.Addr) error {
-	if err := writeRules(netip.AddrPortFrom(server, given.Port)); err != nil {
+	if err := writeRules(nameAddress, netip.AddrPortFrom(server, given.Port)); err != nil {
 		return fmt.Errorf("write the nftables table %s: %w", redirectTable.Name, err)
 	}
 	route := localRoute()
@@ -60,7 +60,7 @@ func redirect(given protocol.APIServers, server netip.Addr) error {
 
 // writeRules replaces the table in one transaction if it differs. A connection to an earlier server gets a reset for its next packet;
 // otherwise a client would wait for a dead server until its own timeout.
-func writeRules(server netip.AddrPort) error {
+func writeRules(endpoint netip.Addr, server netip.AddrPort) error {
 	conn, mark := &nftables.Conn{}, userdata.AppendString(nil, userdata.TypeComment, "slipway "+server.String())
 	inPlace := func(chain *nftables.Chain) bool {
 		present, _ := conn.GetRules(redirectTable, chain) // a missing table has none
@@ -71,18 +71,18 @@ func writeRules(server netip.AddrPort) error {
 	}
 	isTCP := []expr.Any{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, &expr.Cmp{Register: 1, Data: []byte{unix.IPPROTO_TCP}}}
 	destination := &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 16, Len: 4}
-	isName := &expr.Cmp{Register: 1, Data: nameAddress.AsSlice()}
+	isName := &expr.Cmp{Register: 1, Data: endpoint.AsSlice()}
+	toAPI := append(isTCP, &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+		&expr.Cmp{Register: 1, Data: binary.BigEndian.AppendUint16(nil, server.Port())})
 	conn.DelTable(conn.AddTable(redirectTable))
 	conn.AddTable(redirectTable)
-	conn.AddRule(&nftables.Rule{Table: redirectTable, Chain: conn.AddChain(newChain), UserData: mark, Exprs: slices.Concat(isTCP, []expr.Any{
+	conn.AddRule(&nftables.Rule{Table: redirectTable, Chain: conn.AddChain(newChain), UserData: mark, Exprs: slices.Concat(toAPI, []expr.Any{
 		destination, isName,
-		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Cmp{Register: 1, Data: binary.BigEndian.AppendUint16(nil, server.Port())},
 		&expr.Immediate{Register: 1, Data: server.Addr().AsSlice()},
 		&expr.NAT{Type: expr.NATTypeDestNAT, Family: unix.NFPROTO_IPV4, RegAddrMin: 1},
 	})})
 	const original = 0
-	conn.AddRule(&nftables.Rule{Table: redirectTable, Chain: conn.AddChain(oldChain), UserData: mark, Exprs: slices.Concat(isTCP, []expr.Any{
+	conn.AddRule(&nftables.Rule{Table: redirectTable, Chain: conn.AddChain(oldChain), UserData: mark, Exprs: slices.Concat(toAPI, []expr.Any{
 		&expr.Ct{Register: 1, Key: expr.CtKeyDIRECTION}, &expr.Cmp{Register: 1, Data: []byte{original}},
 		&expr.Ct{Register: 1, Key: expr.CtKeyDST, Direction: original}, isName,
 		destination, &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: server.Addr().AsSlice()},

@@ -129,6 +129,19 @@ func TestRedirectInTheKernel(t *testing.T) {
 		t.Errorf("the connection to the node's own server got %q", got)
 	}
 
+	// The endpoint is a former address of its control plane, which now belongs to another machine.
+	must(t, writeRules(netip.MustParseAddr("192.0.2.1"), netip.MustParseAddrPort("192.0.2.2:6443")))
+	moved, err := net.DialTimeout("tcp", "192.0.2.1:6443", 5*time.Second)
+	must(t, err)
+	defer moved.Close()
+	if got := ask(moved); !strings.HasSuffix(got, " 192.0.2.2") {
+		t.Errorf("a connection to the former address got %q", got)
+	}
+	must(t, writeRules(netip.MustParseAddr("192.0.2.2"), netip.MustParseAddrPort("192.0.2.9:7443")))
+	other, err := net.DialTimeout("tcp", "192.0.2.2:6443", 5*time.Second)
+	must(t, err) // other ports of that machine are not affected
+	must(t, other.Close())
+
 	must(t, errors.Join(removeRedirect(), removeRedirect()))
 	tables, _ := flush.ListTables()
 	if routes, _ := netlink.RouteGet(nameAddress.AsSlice()); len(tables)+len(routes) > 0 {

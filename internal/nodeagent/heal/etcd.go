@@ -22,14 +22,20 @@ const callTimeout, hashTimeout = 4 * time.Second, 20 * time.Second
 
 type request map[string]any
 
+// peerConfig verifies a name that kubeadm gives to all members.
+func (h heal) peerConfig() (*tls.Config, error) {
+	pair, err := tls.LoadX509KeyPair(h.Tree.At(h.EtcdFlag("peer-cert-file")), h.Tree.At(h.EtcdFlag("peer-key-file")))
+	config := &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: x509.NewCertPool(), ServerName: "localhost"}
+	config.RootCAs.AppendCertsFromPEM([]byte(h.Tree.Text(h.EtcdFlag("trusted-ca-file"))))
+	return config, err
+}
+
 // call uses the JSON gateway of the local member, which needs neither an API server nor etcd's client. answer may be nil.
 func (h heal) call(limit time.Duration, path string, body request, answer any) error {
-	pair, err := tls.LoadX509KeyPair(h.Tree.At(h.EtcdFlag("peer-cert-file")), h.Tree.At(h.EtcdFlag("peer-key-file")))
+	config, err := h.peerConfig()
 	if err != nil {
 		return err
 	}
-	config := &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: x509.NewCertPool(), ServerName: "localhost"}
-	config.RootCAs.AppendCertsFromPEM([]byte(h.Tree.Text(h.EtcdFlag("trusted-ca-file"))))
 	server, _, _ := strings.Cut(cmp.Or(h.EtcdFlag("listen-client-http-urls"), h.EtcdFlag("listen-client-urls")), ",")
 	text, _ := json.Marshal(body) // only strings and booleans
 	gateway := &http.Client{Timeout: limit, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}}

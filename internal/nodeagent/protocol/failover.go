@@ -25,7 +25,7 @@ const (
 
 // APIServers is the input of "api apply".
 type APIServers struct {
-	// Name and Port are the cluster's endpoint.
+	// Name and Port are the cluster's endpoint. Name is an address if the endpoint was that of a Host, which now has another.
 	Name string
 	Port uint16
 	// Node is the address of this host, and Servers are the control planes.
