@@ -50,6 +50,8 @@ func (m Machine) agrees(with healing.Member) bool {
 func (s state) memberOf(m Machine) etcd.Member {
 	for _, member := range s.agreed.Members {
 		sameAddress := m.Report != nil && slices.Contains(member.PeerURLs, strings.Split(m.Report.Etcd.PeerURL, ",")[0])
+		// After a swap of addresses, the list has another member at that of the Machine for a while.
+		sameAddress = sameAddress && (member.Name == "" || m.Report.Etcd.Name == "" || member.Name == m.Report.Etcd.Name)
 		if sameAddress || m.agrees(s.agreed) && m.Report.Etcd.ID == member.ID {
 			return member
 		}

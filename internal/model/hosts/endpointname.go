@@ -50,7 +50,7 @@ func nameAdvice(cluster *clusterv1.Cluster) string {
 	return fmt.Sprintf("give servers with one routed address each a name: write %s, or use --endpoint %s", lines, name)
 }
 
-// ServersBehind returns the control planes behind the server of a kubeconfig; none unless that is an endpoint of the type Name.
+// ServersBehind returns the control planes behind the server of a kubeconfig; none unless that is a name, or the former address of a Host.
 func ServersBehind(infrastructure *hostsv1.HostCluster, server string) []hostsv1.APIServer {
 	if endpoint := infrastructure.Spec.ControlPlaneEndpoint; server != credentials.ServerURL(endpoint.Host, endpoint.Port) {
 		return nil

@@ -65,6 +65,8 @@ type Facts struct {
 	NamePinned bool
 	// AddressLost is true if no interface has the node's address any more, and NoForwarding if the node does not forward packets.
 	AddressLost, NoForwarding bool
+	// Move has the facts about a new address of the node.
+	Move Move `json:",omitzero"`
 }
 
 // RebootPatience is the time in which a host that does not answer may be rebooting.

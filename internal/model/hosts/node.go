@@ -23,6 +23,7 @@ func CheckInUse(host *hostsv1.Host, facts Facts) []hostsv1.Finding {
 	}
 	f.checkInstallation(host, facts)
 	f.checkDisks(host, facts)
+	f.checkAddress(host, facts)
 	f.checkChanges(facts)
 	f.checkOperation(facts)
 	return f.list
@@ -38,10 +39,6 @@ func (f *findings) checkChanges(facts Facts) {
 		} else {
 			f.fail(hostsv1.CheckIdentity, message+", which the kubelet loses when it restarts", rename)
 		}
-	}
-	if facts.AddressLost {
-		f.fail(hostsv1.CheckNetwork, fmt.Sprintf("no interface has the Node's address %s any more", NodeAddress(facts.System).Addr()),
-			"give the host that address again, permanently")
 	}
 	if facts.NoForwarding {
 		f.fail(hostsv1.CheckNetwork, "the host does not forward the packets of Pods",

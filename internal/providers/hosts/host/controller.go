@@ -69,7 +69,8 @@ func invariants(s Snapshot, decided plan.Plan[hostsv1.HostStatus]) []string {
 		operate, operates := action.(plan.Operate)
 		_, admits := operate.Operation.(operations.SetFirewall)
 		_, leads := operate.Operation.(operations.SetAPIServers)
-		stopsOrCleans := operates && !admits && !leads
+		_, moves := operate.Operation.(operations.SetAddress)
+		stopsOrCleans := operates && !admits && !leads && !moves
 		assignmentEnded := s.Host.Spec.Claim != nil && s.Host.Spec.Claim.Phase != hostsv1.ClaimActive
 		if stopsOrCleans && !assignmentEnded {
 			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose assignment has ended", action))

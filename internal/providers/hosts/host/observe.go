@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -33,8 +34,12 @@ type Snapshot struct {
 	// Cluster is that of the Machine; may be nil. Nodes has the addresses of its Nodes, if the host has rules and they can be read.
 	Cluster *clusterv1.Cluster
 	Nodes   []string
-	// HostCluster is that of the Cluster if its endpoint is a name, and else nil.
+	// HostCluster is that of the Cluster if its endpoint is a name or the address of a Host, and else nil.
 	HostCluster *hostsv1.HostCluster
+	// ControlPlanes are the addresses of the cluster's control planes. They are read while the node takes a new address.
+	ControlPlanes []netip.Addr
+	// Twin is another Host of this management cluster with the claim that is on the host; may be nil.
+	Twin        *hostsv1.Host
 	Inspection  Inspection
 	LastFailure *plan.Failure
 	// OpenPorts describes the ports that answer from outside. It is set only while a request for it is open.
@@ -86,7 +91,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 	}
 	s.Inspection = o.inspect(ctx, s)
 	s.OpenPorts = o.observeOpenPorts(ctx, reader.Workloads(), s)
-	return s, ctx.Err()
+	return s, cmp.Or(observeControlPlanes(ctx, reader, &s), observeTwin(ctx, reader, &s), ctx.Err())
 }
 
 func readHolder(ctx context.Context, reader client.Reader, host *hostsv1.Host) (*hostsv1.HostMachine, error) {
@@ -108,14 +113,14 @@ func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 		s.Inspection = saved.Inspection
 		unpaused := saved.paused && !paused
 		isFresh := saved.occasion == occasion && !unpaused && s.Now.Before(nextInspection(s))
-		if isFresh && !needsOperation(s) && !rulesAreDue(s) && !apiServersAreDue(s) && !gainedPeer(s) {
+		if isFresh && !needsOperation(s) && !rulesAreDue(s) && !apiServersAreDue(s) && !addressIsDue(s) && !gainedPeer(s) {
 			return saved.Inspection
 		}
 	}
 	facts, err := o.remote.Inspect(ctx, s.Host)
 	tried := s.Now
 	switch {
-	case err != nil || paused:
+	case err != nil || paused || hosts.NextAddress(s.Host, facts).IsValid():
 	case saved.occasion == occasion && s.Now.Sub(saved.tried) < trialInterval && trialsHold(s, facts):
 		facts.Trials, tried = saved.Facts.Trials, saved.tried
 	default:

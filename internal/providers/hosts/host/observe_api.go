@@ -20,7 +20,7 @@ func observeHostCluster(ctx context.Context, reader engine.Reader, s *Snapshot) 
 	}
 	infrastructure := &hostsv1.HostCluster{}
 	err := reader.Get(ctx, engine.Key{Namespace: s.Host.Namespace, Name: s.Cluster.Spec.InfrastructureRef.Name}, infrastructure)
-	if err == nil && infrastructure.Spec.EndpointType == hostsv1.EndpointName {
+	if kind := infrastructure.Spec.EndpointType; err == nil && (kind == hostsv1.EndpointName || kind == hostsv1.EndpointHost) {
 		s.HostCluster = infrastructure
 	}
 	return client.IgnoreNotFound(err)
@@ -30,7 +30,7 @@ func observeHostCluster(ctx context.Context, reader engine.Reader, s *Snapshot) 
 func apiInputs() []engine.Input {
 	ofCluster := func(ctx context.Context, reader engine.Reader, infrastructure client.Object) []engine.Key {
 		owners := engine.OwnerKeys(infrastructure, clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind())
-		if len(owners) == 0 || len(infrastructure.(*hostsv1.HostCluster).Status.APIServers) == 0 {
+		if own := infrastructure.(*hostsv1.HostCluster); len(owners) == 0 || len(own.Status.APIServers) == 0 && own.Spec.EndpointType != hostsv1.EndpointHost {
 			return nil
 		}
 		return engine.KeysWhere(ctx, reader, &hostsv1.HostList{}, func(host *hostsv1.Host) bool {

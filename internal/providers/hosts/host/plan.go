@@ -68,10 +68,14 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 	case s.Machine == nil:
 		return plan.Block("MachineMissing", fmt.Sprintf("HostMachine %s does not exist or has another Host, and its node may still run; "+
 			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name)).For(hosts.MachineKind.Kind, claim.Machine)
+	case addressIsDue(s) && s.Inspection.Facts.AddressLost: // the rules below have the node's address
+		return planAddress(s)
 	case apiServersAreDue(s) && !(rulesAreDue(s) && s.LastFailure.OfOperation(operations.SetAPIServers{})): // other nodes wait for the rules
 		return plan.Act("Admitting", "", operations.Do(operations.SetAPIServers{On: on(s), API: apiServers(s)}, "it lacks its cluster's current API servers"))
 	case rulesAreDue(s):
 		return plan.Act("Admitting", "", operations.Do(operations.SetFirewall{On: on(s), Rules: rules(s)}, "it lacks its cluster's current rules"))
+	case addressIsDue(s):
+		return planAddress(s)
 	case host.DeletionTimestamp != nil:
 		return plan.Block(clusterv1.DeletingReason, fmt.Sprintf("HostMachine %s uses the Host; delete its Machine, which then goes to another Host", claim.Machine))
 	}

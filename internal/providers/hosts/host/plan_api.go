@@ -3,6 +3,7 @@
 package host
 
 import (
+	"net/netip"
 	"slices"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -11,7 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
-// apiServersAreDue reports whether the host of a cluster whose endpoint is a name lacks the current list of its control planes.
+// apiServersAreDue reports whether the host of a cluster whose endpoint is a name, or a former address, lacks the current list of its control planes.
 func apiServersAreDue(s Snapshot) bool {
 	facts := s.Inspection.Facts
 	if s.HostCluster == nil || s.Cluster.DeletionTimestamp != nil || !hasClaim(s) || facts.Stopped {
@@ -31,6 +32,11 @@ func apiServers(s Snapshot) protocol.APIServers {
 		if address := hosts.NodeAddress(other.Status.System); listed && address.IsValid() {
 			wanted.Servers = append(wanted.Servers, address.Addr())
 		}
+	}
+	// The control plane has the endpoint again, and the host must stop leading that elsewhere.
+	returned := s.HostCluster.Spec.EndpointType == hostsv1.EndpointHost && len(s.HostCluster.Status.APIServers) == 0 && s.Inspection.Facts.APIDigest != ""
+	if address, _ := netip.ParseAddr(endpoint.Host); returned && address.Is4() {
+		wanted.Servers = []netip.Addr{address}
 	}
 	return wanted
 }

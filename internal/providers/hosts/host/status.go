@@ -30,6 +30,8 @@ func findings(s Snapshot) []hostsv1.Finding {
 	switch {
 	case s.Inspection.Problem != nil:
 		return []hostsv1.Finding{s.Inspection.Problem.Finding()}
+	case s.Twin != nil:
+		return []hostsv1.Finding{hosts.TwinFinding(s.Host, s.Twin)}
 	case claim == nil && facts.ClaimID != "":
 		return claimError("the host is assigned to a machine that this Host does not know: "+cmp.Or(facts.ClaimOwner, facts.ClaimID),
 			shell.Command("delete that machine in its management cluster; if that is gone, run slipway host release %s%s --force", s.Host.Name, namespace))
@@ -47,7 +49,7 @@ func findings(s Snapshot) []hostsv1.Finding {
 		return claimError("the node of HostMachine "+claim.Machine+" was stopped by a release that this Host does not know, as after a restore",
 			"delete its Machine to replace it")
 	case claim.Phase == hostsv1.ClaimActive:
-		found := append(hosts.CheckInUse(s.Host, facts), trafficFindings(s)...)
+		found := append(withAddressFailure(s, hosts.CheckInUse(s.Host, facts)), trafficFindings(s)...)
 		if s.Cluster == nil || !addons.Encrypts(s.Cluster) {
 			return slices.DeleteFunc(found, hosts.IsAboutWireGuard)
 		}
@@ -64,6 +66,8 @@ func stateOf(s Snapshot, found []hostsv1.Finding) hostsv1.HostState {
 	switch claim := s.Host.Spec.Claim; {
 	case claim == nil && s.Inspection.Problem != nil:
 		return hostsv1.HostUnreachable
+	case s.Twin != nil:
+		return hostsv1.HostUnfit
 	case claim == nil && s.Inspection.Facts.ClaimID != "":
 		return hostsv1.HostForeign
 	case claim == nil && hosts.Errors(found) != "":

@@ -100,10 +100,10 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		all := &hostsv1.HostList{}
 		err := cmp.Or(observeAbandoned(ctx, reader, &s), reader.List(ctx, all, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy))
 		s.ThroughSSH = hosts.ThroughSSH(all.Items, cluster.Name)
-		if err == nil && object.Spec.EndpointType == hostsv1.EndpointName {
+		if err == nil && followsHosts(object) {
 			holders := &hostsv1.HostMachineList{}
 			err = reader.List(ctx, holders, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy)
-			s.APIServers = hosts.APIServers(cluster.Name, all.Items, holders.Items)
+			s.APIServers = hosts.UnlessAtEndpoint(object.Spec, hosts.APIServers(cluster.Name, all.Items, holders.Items), all.Items)
 		}
 		if err == nil {
 			s.Losses, err = observeLosses(ctx, reader, cluster, all.Items)
@@ -124,8 +124,13 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 // its cluster after its release.
 func clustersOfAddress(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
 	return engine.KeysWhere(ctx, reader, &hostsv1.HostClusterList{}, func(cluster *hostsv1.HostCluster) bool {
-		return cluster.Spec.EndpointType == hostsv1.EndpointName || !provisioned(cluster)
+		return followsHosts(cluster) || !provisioned(cluster)
 	}, client.InNamespace(host.GetNamespace()))
+}
+
+// followsHosts reports whether the way to the API depends on the addresses of the control planes.
+func followsHosts(cluster *hostsv1.HostCluster) bool {
+	return cluster.Spec.EndpointType == hostsv1.EndpointName || cluster.Spec.EndpointType == hostsv1.EndpointHost
 }
 
 func jumpingCluster(host client.Object) string {

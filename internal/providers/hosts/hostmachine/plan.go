@@ -31,7 +31,23 @@ func Plan(s Snapshot) plan.Plan[hostsv1.HostMachineStatus] {
 	if result.Warning.Reason != "" || s.Repair != nil || s.Recovery != nil || s.LacksBundle {
 		result.Recheck = plan.Earliest(result.Recheck, s.Now.Add(recheckInterval))
 	}
+	if leaving := leavingAddress(s); leaving.Reason != "" {
+		result.Warning = leaving
+	}
 	return result
+}
+
+// leavingAddress covers the deletions that no plan has shown, such as those of kubectl and of health checks.
+func leavingAddress(s Snapshot) plan.Warning {
+	leavesCluster := s.Machine != nil && s.Machine.DeletionTimestamp != nil && s.HostCluster != nil && s.Cluster.DeletionTimestamp == nil
+	if !leavesCluster || !isPlaced(s) || !s.Machine.Status.NodeRef.IsDefined() {
+		return plan.Warning{}
+	}
+	use := hosts.UseOf(s.Cluster, s.HostCluster.Spec.EndpointType, s.Machine)
+	if !use.Any() {
+		return plan.Warning{}
+	}
+	return plan.Warning{Reason: "AddressLeaves", Message: fmt.Sprintf("%s (Host %s) will no longer lead to %s", s.Host.Spec.Address, s.Host.Name, use)}
 }
 
 func decide(s Snapshot) plan.Decision {

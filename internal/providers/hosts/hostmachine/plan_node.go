@@ -140,7 +140,7 @@ func startBootstrap(s Snapshot) plan.Decision {
 		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its name yet", s.Host.Name))
 	case s.NotAdmitting != "":
 		return plan.Wait("WaitingForFirewall", fmt.Sprintf("Host %s does not admit the node yet", s.NotAdmitting)).RecheckAt(s.Now.Add(2 * time.Second))
-	case s.HostCluster != nil && s.HostCluster.Spec.EndpointType == hostsv1.EndpointName && !s.Progress.HasAPIServers:
+	case nodesLeadEndpoint(s) && !s.Progress.HasAPIServers:
 		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not lead %s to the control planes yet; see slipway host check %[1]s",
 			s.Host.Name, s.HostCluster.Spec.ControlPlaneEndpoint.Host)).RecheckAt(s.Now.Add(2 * time.Second))
 	case s.NodeNameHolder != "":

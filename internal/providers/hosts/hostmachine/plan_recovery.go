@@ -10,6 +10,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -41,7 +42,8 @@ func inMaintenance(s Snapshot) bool {
 }
 
 func triesRecovery(s Snapshot) bool {
-	return mayRecover(s.Machine) && !inMaintenance(s) && !restore.InProgress(s.Cluster) && !metav1.HasAnnotation(s.Host.ObjectMeta, clusterv1.PausedAnnotation)
+	return mayRecover(s.Machine) && !inMaintenance(s) && !restore.InProgress(s.Cluster) && !metav1.HasAnnotation(s.Host.ObjectMeta, clusterv1.PausedAnnotation) &&
+		!hosts.HasCause(s.Host, hosts.CauseAddressChanging)
 }
 
 // currentAttempt returns the step that runs or is to begin. It is the zero value if only a replacement remains.

@@ -50,6 +50,9 @@ func replaceable(s Snapshot) metav1.Condition {
 	if inMaintenance(s) {
 		return conditions.Unknown(repair.Condition, "InMaintenance", fmt.Sprintf("Host %s is in maintenance", s.Host.Name))
 	}
+	if hosts.HasCause(s.Host, hosts.CauseAddressChanging) {
+		return conditions.Unknown(repair.Condition, "ChangingAddress", fmt.Sprintf("the node on Host %s is taking a new address", s.Host.Name))
+	}
 	switch attempt, begins := currentAttempt(s); {
 	case begins: // its time is not fixed yet
 		return conditions.Unknown(repair.Condition, string(attempt.Step), "the next step of its repair on its host begins")

@@ -57,6 +57,11 @@ func hasHostCluster(cluster *clusterv1.Cluster) bool {
 	return ref.Kind == hostsv1.HostClusterKind && ref.APIGroup == hostsv1.GroupVersion.Group
 }
 
+// nodesLeadEndpoint reports whether the endpoint is a name, or an address that its control plane has lost.
+func nodesLeadEndpoint(s Snapshot) bool {
+	return s.HostCluster != nil && (s.HostCluster.Spec.EndpointType == hostsv1.EndpointName || len(s.HostCluster.Status.APIServers) > 0)
+}
+
 func infrastructureProvisioned(cluster *clusterv1.Cluster) bool {
 	return ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false)
 }

@@ -94,6 +94,8 @@ func (c *Client) Operate(ctx context.Context, operation plan.Operation) error {
 		return c.tell(ctx, on, "firewall", operation.Rules)
 	case SetAPIServers:
 		return c.tell(ctx, on, "api", operation.API)
+	case SetAddress:
+		return c.tell(ctx, on, "address", operation.Address)
 	case Stop:
 		return release(ctx, node, on, "stop")
 	case Clean:

@@ -96,6 +96,7 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 	}
 	addSpace(&facts, r["space"])
 	addNetwork(&facts, r, nodeAddress)
+	addMove(&facts, r, nodeAddress)
 	addTrials(&facts, r)
 	if !facts.Installed { // a node adds the addresses and routes of its cluster
 		addOtherNetworks(&facts.System, r)

@@ -9,6 +9,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -167,6 +168,19 @@ nf_conntrack) echo "install /sbin/modprobe --ignore-install $3" ;; *) echo "insm
 		want: func(f *hosts.Facts) {
 			f.System.NodeAddress, f.System.OtherAddresses, f.Leftovers = "10.0.0.4/24", nil, []string{"/var/lib/kubelet/pki"}
 			f.Installed, f.NodeName, f.NamePinned, f.AddressLost, f.NoForwarding = true, "old", true, true, true
+			f.Move.Reached = netip.MustParsePrefix("10.0.0.5/24")
+		},
+	},
+	"control plane whose address changes again": {
+		files: files{
+			"var/lib/slipway/host/settings.json": `{"nodeAddress":"10.0.0.4","endpoint":{"address":"10.0.0.2"}}`, "var/lib/slipway/host/address/former": "a",
+		},
+		wanted: "9.0.1.1",
+		want: func(f *hosts.Facts) {
+			f.System.NodeAddress, f.AddressLost = "10.0.0.4/24", true
+			f.Move = hosts.Move{
+				Begun: true, Reached: netip.MustParsePrefix("10.0.0.5/24"), Chosen: netip.MustParsePrefix("9.0.1.1/16"), VirtualIP: netip.MustParseAddr("10.0.0.2"),
+			}
 		},
 	},
 	"node that forwards on each link": {
@@ -237,7 +251,7 @@ func TestInspection(t *testing.T) {
 				test.want(&want)
 			}
 			got := must(factsOf(must(read(t.Context(), h, inspectScript)), test.wanted, time.Unix(inspectedAt, 0), time.Unix(inspectedAt+2, 0)))
-			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.EquateComparable(hosts.Move{})); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			if h.tree() != before {

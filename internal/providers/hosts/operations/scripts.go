@@ -117,6 +117,7 @@ if [ -e "$dir/settings.json" ]; then
 fi
 if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi
 [ ! -e "$dir/firewall" ] || "$root` + protocol.Program + `" firewall remove || exit
+[ ! -e "$dir/address" ] || "$root` + protocol.Program + `" address remove || exit
 [ ! -e "$dir/api" ] || "$root` + protocol.Program + `" api remove || exit
 rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" \
   "$root` + cloudconfig.StateDirectory + `" "$root` + cloudconfig.BootScriptPath + `" || exit
@@ -150,6 +151,8 @@ echo "connection=$SSH_CONNECTION"
 lines claim head -n 2 "$dir/claim"
 [ ! -e "$dir/claim" ] || [ -s "$dir/claim" ] || echo claim=
 lines installed-address sed -n 's/.*"nodeAddress":"\([^"]*\)".*/\1/p' "$dir/settings.json"
+[ ! -e "$dir/address" ] || echo moving=
+lines virtual-ip sed -n 's/.*"endpoint":{"address":"\([^"]*\)".*/\1/p' "$dir/settings.json"
 for marker in install stop handover; do [ ! -e "$dir/done/$marker" ] || echo "done=$marker"; done
 [ ! -e "$root/var/lib/kubelet/config.yaml" ] || echo configured=
 lines kubelet-certificate sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' "$root/var/lib/kubelet/pki/kubelet-client-current.pem"

@@ -79,7 +79,7 @@ func (t *Tunnels) find(ctx context.Context, key client.ObjectKey) (found way, er
 	endpoint := net.JoinHostPort(infrastructure.Spec.ControlPlaneEndpoint.Host, fmt.Sprint(infrastructure.Spec.ControlPlaneEndpoint.Port))
 	found.servers = infrastructure.Status.APIServers
 	if !hosts.ThroughSSH(all.Items, key.Name) && (err == nil || !infrastructure.Status.ThroughSSH) {
-		if infrastructure.Spec.EndpointType == hostsv1.EndpointName { // this way needs no right to read Hosts
+		if infrastructure.Spec.EndpointType == hostsv1.EndpointName || len(found.servers) > 0 { // this way needs no right to read Hosts
 			return way{endpoint: endpoint, direct: true, servers: found.servers}, nil
 		}
 		return way{}, err
