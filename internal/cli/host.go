@@ -40,7 +40,10 @@ sudo without a password. The key is stored without its passphrase.
 The command reads ~/.ssh/config through ssh, and known_hosts. It asks before it trusts an unknown or a
 changed host key.
 
-Add an address again to update its Host, such as its keys or labels. Settings without a flag stay as they are.`,
+Add an address again to update its Host, such as its keys or labels. Settings without a flag stay as they are.
+
+If a server has a new address, add that. Its Host is recognized by its host key and machine ID, and its Node
+returns with its data. If several servers of a cluster have moved, add them in one command.`,
 		Example: `  slipway host add admin@10.0.0.11 admin@10.0.0.12 --key ~/.ssh/fleet --failure-domain rack-a
 
   # through a jump host, without questions

@@ -31,8 +31,11 @@ type candidate struct {
 	// jump and existing may be nil.
 	jump     *server
 	existing *hostsv1.Host
-	hostname string
-	err      error
+	// recognized is a Host at another address whose server this is, and former that Host once the login has confirmed it. Both may be nil.
+	recognized, former *hostsv1.Host
+	description
+	// noKey counts only if no Host is recognized, which would have one.
+	noKey, err error
 }
 
 // addition is one call of Add.
@@ -91,7 +94,16 @@ func (v Inventory) Add(ctx context.Context, request AddRequest) ([]hostsv1.Host,
 	each(1, a.prepare)
 	candidates = withoutRepetitions(candidates)
 	each(parallelHosts, func(ctx context.Context, c *candidate) error {
-		return c.fetchKey(ctx, a.pool, c.jump, request.HostKeys)
+		if err := c.fetchKey(ctx, a.pool, c.jump, request.HostKeys); err != nil {
+			return cmp.Or(c.noKey, err)
+		}
+		return a.recognize(ctx, c)
+	})
+	each(1, func(ctx context.Context, c *candidate) error {
+		if c.recognized != nil {
+			return a.prepare(ctx, c)
+		}
+		return c.noKey
 	})
 	each(1, func(_ context.Context, c *candidate) error { return v.trust(&c.server, request) })
 	each(parallelHosts, func(ctx context.Context, c *candidate) error { return c.offer(ctx, a.pool, c.jump) })
@@ -142,13 +154,12 @@ func withoutRepetitions(candidates []*candidate) []*candidate {
 	})
 }
 
-// login tests the key and sudo, and reads the host's name.
-func (a *addition) login(ctx context.Context, c *candidate) error {
-	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
-	defer cancel()
-	name, _, _, err := a.pool.Node(remote.Target{Server: c.remote(), Jump: c.jump.remote()}).Exec(ctx, []string{"cat", "/proc/sys/kernel/hostname"}, nil)
-	c.hostname = strings.ToLower(strings.TrimSpace(string(name)))
-	return err
+// login tests the key and sudo, and finds out which server it is.
+func (a *addition) login(ctx context.Context, c *candidate) (err error) {
+	if c.description, err = a.describe(ctx, remote.Target{Server: c.remote(), Jump: c.jump.remote()}); err != nil {
+		return err
+	}
+	return a.settleIdentity(ctx, c)
 }
 
 func (a *addition) finish(ctx context.Context, candidates []*candidate, oldKeys []string) ([]hostsv1.Host, error) {
@@ -171,19 +182,30 @@ func (a *addition) finish(ctx context.Context, candidates []*candidate, oldKeys 
 	if len(names) == 0 {
 		return nil, errors.Join(failures...)
 	}
+	checker := a.Inventory
+	if slices.ContainsFunc(candidates, func(c *candidate) bool { return c.former != nil }) || a.request.NodeAddress != "" {
+		checker.Timeout = cmp.Or(a.Timeout, movingCheckTimeout)
+	}
 	// Clones show only after the controllers have inspected both.
 	added, err := a.named(ctx, names)
 	if err == nil {
 		_, err = a.wait(ctx, added, "checked", checkTimeout, func(_, now *hostsv1.Host) bool { return now == nil || now.Status.State != "" })
 	}
 	if err == nil {
-		added, err = a.Check(ctx, names)
+		added, err = checker.Check(ctx, names)
 	}
 	// A restored management cluster may not have noticed yet that the Host with the server's former address is gone.
 	if err == nil && slices.ContainsFunc(added, seemsClone) {
 		if _, err = a.Check(ctx, nil); err == nil {
 			added, err = a.Check(ctx, names)
 		}
+	}
+	if err == nil && slices.ContainsFunc(added, isChanging) {
+		a.awaitNodes(ctx, added, names)
+		added, err = checker.Check(ctx, names)
+	}
+	if err == nil {
+		a.reportFormerAddresses(ctx, candidates, added)
 	}
 	return added, errors.Join(append(failures, err)...)
 }

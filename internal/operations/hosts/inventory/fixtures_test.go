@@ -136,6 +136,8 @@ type sshd struct {
 	wantsPassword atomic.Bool
 	logins        atomic.Int32
 	keys          atomic.Pointer[[2]ssh.Signer]
+	// facts are further lines of its answer.
+	facts atomic.Value
 }
 
 // reinstall gives the server a new Ed25519 key and a new ECDSA key.
@@ -206,6 +208,9 @@ func (s *sshd) answer(offered ssh.NewChannel) {
 		fmt.Fprintln(channel.Stderr(), "sudo: a password is required")
 	} else {
 		fmt.Fprintln(channel, "slipway-output\n"+s.hostname)
+		if facts, has := s.facts.Load().(string); has {
+			fmt.Fprintln(channel, facts)
+		}
 	}
 	_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(status))
 }

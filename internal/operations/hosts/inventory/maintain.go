@@ -140,6 +140,8 @@ func (v Inventory) checkMaintenance(ctx context.Context, host *hostsv1.Host, all
 	switch {
 	case host.Status.State == hostsv1.HostForeign:
 		return errors.New("it runs a node that this management cluster cannot drain")
+	case host.Spec.Claim == nil && host.Status.ForeignClaimID != "":
+		return errors.New("it runs the node of another Host; maintain that one")
 	case machine == nil || hostcare.RecordOf(machine).Maintenance:
 		return err
 	}

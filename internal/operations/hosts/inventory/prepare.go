@@ -40,6 +40,7 @@ func (a *addition) prepare(ctx context.Context, c *candidate) error {
 	var old, oldJump *hostsv1.SSHServer
 	if c.existing != nil {
 		old, oldJump = &c.existing.Spec.SSHServer, c.existing.Spec.Jump
+		c.pinned = nil // of the Host that had the address
 		c.pin(c.existing, *old)
 		if c.settings.defaultUser {
 			c.user = old.User
@@ -49,7 +50,10 @@ func (a *addition) prepare(ctx context.Context, c *candidate) error {
 		return err
 	}
 	if len(c.identities) == 0 {
-		return errors.New("the SSH configuration has no IdentityFile for it that exists; pass the private key with --key FILE")
+		c.noKey = errors.New("the SSH configuration has no IdentityFile for it that exists; pass the private key with --key FILE")
+		if mayBeKnown := len(a.all) > 0 && a.request.Name == "" && jump == nil; !mayBeKnown {
+			return c.noKey
+		}
 	}
 	if jumpText == "" && oldJump != nil {
 		jump = &sshSettings{destination: destination{oldJump.User, oldJump.Address, cmp.Or(oldJump.Port, 22)}, knownHosts: c.settings.knownHosts}
@@ -81,14 +85,14 @@ func (a *addition) resolveJump(ctx context.Context, text string) (*sshSettings, 
 
 // findExisting returns the Host with the candidate's address, or nil. Behind another jump host, the same address is another machine.
 func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host, error) {
+	if known := cmp.Or(c.recognized, find(a.all, a.request.Name)); known != nil { // the login shows whether it is that server
+		return known.DeepCopy(), nil
+	}
 	var found *hostsv1.Host
 	for i := range a.all {
 		host := &a.all[i]
 		if !sameServer(host.Spec.SSHServer, c.destination) {
 			continue
-		}
-		if host.Name == a.request.Name {
-			return host.DeepCopy(), nil
 		}
 		behindOtherJump := jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination)
 		siteDecides := host.Spec.Site != "" || jump != nil && host.Spec.Jump == nil
@@ -101,11 +105,7 @@ func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host,
 		}
 		found = host.DeepCopy()
 	}
-	switch taken := find(a.all, a.request.Name); {
-	case taken != nil:
-		return nil, fmt.Errorf("Host %s has the address %s; choose another --name, or change spec.address of that Host if it has moved", taken.Name,
-			taken.Spec.Address)
-	case found != nil && a.request.Name != "":
+	if found != nil && a.request.Name != "" {
 		return nil, fmt.Errorf("Host %s has this address, and cannot be renamed; omit --name, or first run: %s", found.Name, Command("remove", found))
 	}
 	return found, nil

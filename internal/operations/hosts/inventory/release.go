@@ -98,6 +98,9 @@ func (v Inventory) releasedClaim(host *hostsv1.Host, machines []hostsv1.HostMach
 	})
 	if at >= 0 && (claim.Phase == "" || claim.Phase == hostsv1.ClaimActive) {
 		machine := &machines[at]
+		if first := machine.Spec.Claim.Host; machine.Namespace == host.Namespace && first != host.Name && host.Spec.Claim == nil {
+			return nil, fmt.Errorf("Host %s is the server of Host %s, whose node it runs; remove it with: %s", host.Name, first, Command("remove", host))
+		}
 		name := machine.Name
 		if owner := metav1.GetControllerOf(machine); owner != nil {
 			name = owner.Name

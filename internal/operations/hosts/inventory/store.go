@@ -21,9 +21,8 @@ import (
 // store writes the keys of a candidate, then its Host, which it leaves in existing.
 func (a *addition) store(ctx context.Context, c *candidate) error {
 	hasNode := c.existing != nil && c.existing.Spec.Claim != nil
-	setsAddress := hasNode && a.request.NodeAddress != "" && a.request.NodeAddress != c.existing.Spec.NodeAddress
-	if setsAddress && !strings.HasPrefix(c.existing.Status.System.NodeAddress, a.request.NodeAddress+"/") {
-		return fmt.Errorf("Host %s has a node, whose address cannot change; omit --node-address", c.existing.Name)
+	if err := a.checkNodeAddress(c); err != nil {
+		return err
 	}
 	if hasNode && a.request.Site != "" && a.request.Site != c.existing.Spec.Site {
 		return fmt.Errorf("Host %s has a node, whose site cannot change; omit --site", c.existing.Name)
@@ -67,9 +66,14 @@ func (a *addition) store(ctx context.Context, c *candidate) error {
 // update patches the changed fields only, so it never writes the claim.
 func (a *addition) update(ctx context.Context, c *candidate) error {
 	before := c.existing.DeepCopy()
+	c.existing.Spec.NodeAddress = c.followingNodeAddress()
 	a.fill(c.existing, c)
 	if err := a.Client.Patch(ctx, c.existing, client.MergeFrom(before), operations.FieldOwner); err != nil {
 		return fmt.Errorf("update Host %s: %w", before.Name, err)
+	}
+	if c.former != nil {
+		a.Report("Host %s/%s has moved from %s to %s.", a.Namespace, before.Name, before.Spec.Address, c.address)
+		return nil
 	}
 	a.Report("Host %s/%s updated.", a.Namespace, before.Name)
 	return nil
