@@ -131,9 +131,16 @@ func timeLeft(deadline time.Time) time.Duration {
 
 func (t *tool) waitForRollout(ctx context.Context, m *managementCluster, key client.ObjectKey, status rollout.Status, deadline time.Time) error {
 	p := newProgress(t.err, t.now)
+	var first clustertree.Tree
 	tree, err := rollout.Await{
 		Status: status, Interval: time.Second,
-		Read: func(ctx context.Context) (string, clustertree.Tree, error) { return t.readRollout(ctx, m, key, status) },
+		Read: func(ctx context.Context) (string, clustertree.Tree, error) {
+			notStarted, tree, err := t.readRollout(ctx, m, key, status)
+			if first.Cluster == nil {
+				first = tree
+			}
+			return notStarted, tree, err
+		},
 		Report: func(detail string) {
 			p.start("Waiting for the controllers")
 			p.setDetail(detail)
@@ -155,6 +162,9 @@ func (t *tool) waitForRollout(ctx context.Context, m *managementCluster, key cli
 	}
 	p.done("")
 	t.warnOfBlock(tree)
+	for _, sentence := range tree.AddressesLeftSince(first) {
+		t.printNote("%s", sentence)
+	}
 	p.println("%s", status.Summary(tree))
 	return nil
 }

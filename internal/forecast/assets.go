@@ -40,8 +40,10 @@ type assets struct {
 	pool            string
 	onNodeAddresses bool
 	servers         []server
-	snapshots       *etcdv1.EtcdSnapshotPolicySpec
-	backups         *storagev1.Backups
+	// logins has spec.address of each server, by Host.
+	logins    map[string]string
+	snapshots *etcdv1.EtcdSnapshotPolicySpec
+	backups   *storagev1.Backups
 	// claims have local volumes.
 	claims []string
 }
@@ -119,7 +121,7 @@ func (s *Simulator) snapshotPolicies() (policies []etcdv1.EtcdSnapshotPolicy) {
 }
 
 func (s *Simulator) controlPlaneAssets(cluster *clusterv1.Cluster) *assets {
-	own := &assets{workers: map[groupKey]*groupAssets{}}
+	own := &assets{workers: map[groupKey]*groupAssets{}, logins: map[string]string{}}
 	find := func(ref clusterv1.ContractVersionedObjectReference) *unstructured.Unstructured {
 		return s.Store.Find(schema.GroupKind{Group: ref.APIGroup, Kind: ref.Kind}, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
 	}
@@ -222,6 +224,7 @@ func (s *Simulator) addMachineAssets(all map[types.NamespacedName]*assets) {
 		ref := machine.Spec.InfrastructureRef
 		if host := claimed[types.NamespacedName{Namespace: machine.Namespace, Name: ref.Name}]; host != nil && refersTo(ref, hosts.MachineKind) {
 			own.servers = append(own.servers, server{host.Name, machine.Name, outerAddress(host), machines.IsControlPlane(machine)})
+			own.logins[host.Name] = host.Spec.Address
 		}
 	}
 }

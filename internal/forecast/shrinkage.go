@@ -6,14 +6,14 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -145,34 +145,29 @@ func containsRange(ranges []addons.Range, part addons.Range) bool {
 func leavingServers(had, has *assets, replaced []string) (lost []string) {
 	byUse := map[string][]string{}
 	for _, old := range had.servers {
-		forAPI := old.controlPlane && had.endpointType == hostsv1.EndpointName
+		forAPI := old.controlPlane && hosts.ExposesControlPlanes(had.endpointType)
 		stays := slices.ContainsFunc(has.servers, func(next server) bool { return next.address == old.address && (next.controlPlane || !forAPI) })
+		// The status of a Host follows only when its node has taken the new address. A name may stand for the old one.
+		if next, err := netip.ParseAddr(has.logins[old.host]); err == nil && next != old.address && had.logins[old.host] == old.address.String() {
+			stays = false
+		}
 		if stays && !slices.Contains(replaced, old.machine) || !old.address.IsValid() {
 			continue
 		}
-		var of []string
-		if forAPI {
-			of = append(of, "the API")
-		}
-		if had.onNodeAddresses {
-			of = append(of, "Services")
-		}
-		use := "the cluster"
-		if len(of) > 0 {
-			use = strings.Join(of, " and ")
-		} else if !isPublic(old.address) {
+		of := hosts.AddressUse{API: forAPI, Services: had.onNodeAddresses}
+		if !of.Any() && !isPublic(old.address) {
 			continue
 		}
 		verb := "will"
 		if stays {
 			verb = "may"
 		}
-		use = verb + " no longer lead to " + use
+		use := verb + " no longer lead to " + of.String()
 		byUse[use] = append(byUse[use], fmt.Sprintf("%s (Host %s)", old.address, old.host))
 	}
 	for _, use := range slices.Sorted(maps.Keys(byUse)) {
 		slices.Sort(byUse[use])
-		lost = append(lost, fmt.Sprintf("%s %s; check DNS records and the firewalls of other systems.", plan.JoinFirst(byUse[use], 10, ", "), use))
+		lost = append(lost, fmt.Sprintf("%s %s.", plan.JoinFirst(byUse[use], 50, ", "), use))
 	}
 	return lost
 }

@@ -127,6 +127,20 @@ func TestAddressesOfServersThatLeave(t *testing.T) {
 		shrinkCase{"name: db,", "name: db, variables: {overrides: [{name: kubeletFlags, value: {max-pods: '50'}}]},", leaves})
 }
 
+func TestEditedAddressOfAHostLeaves(t *testing.T) {
+	at := func(login string) *assets {
+		return &assets{endpointType: "Name", servers: []server{{"a", "a", netip.MustParseAddr("10.0.0.1"), true}}, logins: map[string]string{"a": login}}
+	}
+	for login, want := range map[string]string{
+		"10.0.0.7":      "[10.0.0.1 (Host a) will no longer lead to the API; check DNS records, kubeconfigs and the firewalls of other systems.]",
+		"a.example.com": "[]",
+	} {
+		if got := fmt.Sprint(leavingServers(at("10.0.0.1"), at(login), nil)); got != want {
+			t.Errorf("%s: got %s", login, got)
+		}
+	}
+}
+
 func TestPrivateAddressesCountIfClientsUseThem(t *testing.T) {
 	plane, worker := server{"a", "a", netip.MustParseAddr("10.0.0.1"), true}, server{"b", "b", netip.MustParseAddr("10.0.0.2"), false}
 	for want, had := range map[string]assets{

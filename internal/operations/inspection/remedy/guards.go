@@ -89,6 +89,9 @@ func (a Advisor) guardDeletion(machine *clusterv1.Machine, deletion Suggestion) 
 	if warning := volumes.LossWarning(machine); warning != "" {
 		steps = append(steps, advice(warning+":"))
 	}
+	if address, use := a.Tree.AddressUse(machine); use.Any() {
+		steps = append(steps, advice(address+" then no longer leads to "+use.String()+":"))
+	}
 	if protection.Protected(machine) {
 		steps = append(steps, advice("it is protected from deletion:"), run("kubectl annotate machine.%s %s%s %s-",
 			clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), protection.Key(machine)))
