@@ -35,14 +35,29 @@ func TestRentedControlPlanes(t *testing.T) {
 	l.w = l.waitForCluster(keyOf("demo"), 1, 1)
 	l.worker = l.hosts[l.w.nodes(t)[1].Name]
 	l.expectContexts(l.controlPlanes())
+	l.stage("address-of-one", l.testAddressOfOne)
 
 	file.replace("      replicas: 1\n", "      replicas: 3\n")
 	logf(t, "%s", file.apply("--wait=9m"))
 	l.expectWhole()
 
 	l.stage("silence", l.testSilence)
+	l.stage("all-addresses", l.testAllAddresses)
 	l.stage("replacement", l.testReplacement)
 	l.stage("recovery", l.testRecovery)
+	l.stage("release", func(*testing.T) { l.releaseRented("demo") })
+}
+
+// TestAddressOfEndpoint moves a control plane whose address is the endpoint of its cluster.
+func TestAddressOfEndpoint(t *testing.T) {
+	long.Case(t)
+	hosts := rentedHosts(3)[:2]
+	l := &rentedLife{hostCluster: hostCluster{hostPool: newRentedPool(t, hosts...)}, all: hosts}
+	l.add(nil, hosts...)
+	l.mustSlipway(append([]string{"create", "cluster", "demo", "--kubernetes-version", version, "--wait=9m"}, l.flagsWithoutEndpoint(1)...)...)
+	l.w = l.waitForCluster(keyOf("demo"), 1, 1)
+	l.worker = hosts[1-slices.Index(hosts, l.controlPlanes()[0])]
+	l.stage("address", l.testAddressOfOne)
 	l.stage("release", func(*testing.T) { l.releaseRented("demo") })
 }
 

@@ -22,6 +22,7 @@ var soakFaults = map[string][]soakStep{
 	"links": {
 		{name: "link@", do: script(linkDown), end: script(linkUp), cause: "HOST", harmlessElsewhere: true},
 		{name: "jump-host", only: privateSite, do: (*soak).loseGate, end: (*soak).restoreGate, cause: "^HostMachine.*jump host", harmless: true},
+		{name: "address@", since: 361, only: rentedServers, do: (*soak).changeAddress, end: (*soak).tellAddress, cause: "HOST"},
 		{name: "link-flap@", do: script(linkDown + "; sleep 3; " + linkUp), cause: "HOST"},
 	},
 	"rules": {

@@ -14,12 +14,12 @@ import (
 //   - the journal and the records of logins and of sudo;
 //   - the state of systemd, sudo and logins in /run, where the list of units shows what matters;
 //   - the units, mounts and processes of SSH sessions, which the checks of a free host open;
-//   - the content of /etc/hosts, which the engine writes at each start.
+//   - the content of /etc/hosts, which the engine writes at each start, and the address of MoveTo.
 const systemScript = `set -e -o pipefail
 files() {
   find / /var /run /tmp /dev/shm -xdev \( -path /var/log/journal -o -path /var/log/wtmp -o -path /var/log/lastlog -o -path /var/log/btmp -o -path /run/utmp \
     -o -path /run/log -o -path /run/systemd -o -path /run/sudo -o -path /run/user -o -path '/run/motd.*' -o -path /run/sshd.pid -o -path /etc/hosts \
-    -o -name 'systemd-private-*' -o -name .sudo_as_admin_successful \) -prune -o "$@"
+    -o -path /etc/rented-address -o -name 'systemd-private-*' -o -name .sudo_as_admin_successful \) -prune -o "$@"
 }
 files -printf 'file %p %y %m %u:%g %l\n'
 files -type f -print0 | xargs -0 cksum | sed 's/^/content /'
