@@ -60,9 +60,9 @@ func AddServers(ctx context.Context, text []byte, servers []hostsv1.APIServer) (
 		choices, addresses = append(choices, entry), append(addresses, server.Address)
 	}
 	switch at, resolves := firstServing(ctx, choices); {
-	case at != 0 && net.ParseIP(name) != nil:
-		config.Clusters[current.Cluster] = choices[1]
-		note = fmt.Sprintf("the control plane has left the endpoint's address %s, so the kubeconfig uses %s.", name, addresses[0])
+	case at > 0 && net.ParseIP(name) != nil:
+		config.Clusters[current.Cluster] = choices[at]
+		note = fmt.Sprintf("the control plane has left the endpoint's address %s, so the kubeconfig uses %s.", name, addresses[at-1])
 	case at > 0:
 		config.Clusters[current.Cluster] = choices[at]
 		note = fmt.Sprintf("%s does not lead to the cluster from here, so the kubeconfig uses Host %s. If that fails, get the kubeconfig again; "+
