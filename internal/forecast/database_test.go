@@ -75,7 +75,8 @@ func (b *careBench) allowOutage(t *testing.T, pod *corev1.Pod, end string) {
 		t.Errorf("the Node has unschedulable=%t, and %q has the effect %s", b.node(0).Spec.Unschedulable, command, remedy.EffectOf(command))
 	}
 	_, value, _ := strings.Cut(strings.Trim(command, "'"), "=")
-	b.Store.MustModify(b.Store.Find(machineGroupKind, client.ObjectKeyFromObject(b.machine(0))), "", set(value, "metadata", "annotations", drains.ConsentAnnotation))
+	machine := b.Store.Find(machineGroupKind, client.ObjectKeyFromObject(b.machine(0)))
+	b.Store.MustModify(machine, "", set(value, "metadata", "annotations", drains.ConsentAnnotation))
 }
 
 func TestDatabaseHoldsMaintenance(t *testing.T) {
@@ -104,7 +105,8 @@ func TestRebootContinuesWithoutTheBudget(t *testing.T) {
 	b.expectError(b.request(rebooting.Request{}), "")
 	b.until("the other hosts", func() bool { return len(b.log) == 2 })
 	b.pass(10 * time.Minute)
-	b.expectError(b.clusters[demoKey].store.Delete(t.Context(), &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: pod.Name}}), "")
+	budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: pod.Name}}
+	b.expectError(b.clusters[demoKey].store.Delete(t.Context(), budget), "")
 	b.pass(time.Minute)
 	if hostcare.RecordOf(b.machine(0)).Blocked {
 		t.Errorf("the reboot is still blocked: %s", b.why())

@@ -37,8 +37,9 @@ func readAround(ctx context.Context, reader, workload client.Reader, s *Snapshot
 		return around, fmt.Errorf("list the Pods of Cluster %s: %w", s.Cluster.Name, err)
 	}
 	all, groups := &clusterv1.MachineList{}, &clusterv1.MachineDeploymentList{}
+	options := []client.ListOption{client.InNamespace(s.Machine.Namespace), indexes.ForCluster(s.Cluster.Name), client.UnsafeDisableDeepCopy}
 	for _, list := range []client.ObjectList{all, groups} {
-		if err := reader.List(ctx, list, client.InNamespace(s.Machine.Namespace), indexes.ForCluster(s.Cluster.Name), client.UnsafeDisableDeepCopy); err != nil {
+		if err := reader.List(ctx, list, options...); err != nil {
 			return around, fmt.Errorf("list the Machines of Cluster %s: %w", s.Cluster.Name, err)
 		}
 	}

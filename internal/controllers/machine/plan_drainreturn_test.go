@@ -43,7 +43,9 @@ func newUpdateDrain(t *testing.T) *updateDrain {
 }
 
 func (u *updateDrain) healthy(count int32) {
-	u.Drain.Value.Budgets[0].Status = policyv1.PodDisruptionBudgetStatus{ExpectedPods: 2, DesiredHealthy: 1, CurrentHealthy: count, DisruptionsAllowed: count - 1}
+	u.Drain.Value.Budgets[0].Status = policyv1.PodDisruptionBudgetStatus{
+		ExpectedPods: 2, DesiredHealthy: 1, CurrentHealthy: count, DisruptionsAllowed: count - 1,
+	}
 }
 
 func (u *updateDrain) addNode(name string) *corev1.Node {

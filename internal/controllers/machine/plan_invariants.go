@@ -25,7 +25,7 @@ func invariants(snapshot Snapshot, decided plan.Plan[clusterv1.MachineStatus]) [
 		switch action := action.(type) {
 		case plan.Delete:
 			if action.Ref.Kind == podKind.Kind && !s.deleting {
-				check(mayEvict(s) && drains.AllowsOutage(s.Cluster, s.Machine), "a drain may delete a Pod only after the cordon, and if a user allows the outage")
+				check(mayEvict(s) && drains.AllowsOutage(s.Cluster, s.Machine), "a drain may delete a Pod only after the cordon, and with consent")
 				continue
 			}
 			check(s.deleting, "nothing may be deleted while the Machine is not being deleted")

@@ -29,8 +29,8 @@ var rebootMutants = []Mutant{
 		Name: "care-ignores-budget", Invariant: "a host is drained before it stops", Scenario: "reboots meet a budget and a long maintenance",
 		Description: "a drain that a budget blocks counts as complete",
 		File:        "internal/controllers/machine/plan_update.go",
-		Old:         "case done:",
-		New:         "case done || node != nil && len(decided.Actions) == 0:",
+		Old:         "switch node := s.Node.Value; {",
+		New:         "switch node, done := s.Node.Value, done || s.Node.Value != nil && len(decided.Actions) == 0; {",
 	},
 	{
 		Name: "care-keeps-cordon", Invariant: "the clusters converge", Scenario: "reboots meet a budget and a long maintenance",

@@ -21,7 +21,7 @@ const BlockedReason = "DrainCannotEnd"
 // ConsentAnnotation on a Machine lets one drain stop Pods in spite of their budgets. Its value names the update, the reboot or the maintenance.
 const ConsentAnnotation = "slipway.dev/allow-outage"
 
-// occasion outlasts a new attempt of the same update or reboot. A plan can tell it in advance for an upgrade.
+// occasion outlasts a new attempt of the same update or reboot. For an upgrade, a plan can print it in advance.
 func occasion(machine metav1.Object) string {
 	switch update, care := inplace.RecordOf(machine), hostcare.RecordOf(machine); {
 	case update.Active() && update.Extension:

@@ -30,7 +30,7 @@ type Drain struct {
 	Pinned, Stays func(*corev1.Pod) bool
 }
 
-// Kind says what removes an Obstacle.
+// Kind is the way in which an Obstacle ends.
 type Kind int
 
 const (
@@ -41,7 +41,7 @@ const (
 	// AwaitsCordon has a budget with an owner. Operators of databases give their primary one without room, and hand its role over when its
 	// Node is cordoned.
 	AwaitsCordon
-	// AwaitsDrain is the Pod of an operator. Those of storage systems remove its budget when the other Pods have left.
+	// AwaitsDrain is the Pod of an operator. Operators of storage remove its budget when the other Pods have left.
 	AwaitsDrain
 )
 
@@ -88,7 +88,7 @@ func (d Drain) Obstacles() (found []Obstacle) {
 	return found
 }
 
-// obstaclesOf counts the disruptions that a budget has now, and those that it can ever have while this Node is away.
+// obstaclesOf counts the disruptions that a budget has now, and the most that it can have while this Node is away.
 func (d Drain) obstaclesOf(b *budget, pods []*corev1.Pod, places *places) (found []Obstacle) {
 	status, stranded := b.Status, ""
 	now, ever, healthy := status.DisruptionsAllowed, max(status.ExpectedPods, status.CurrentHealthy)-status.DesiredHealthy, status.CurrentHealthy

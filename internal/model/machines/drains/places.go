@@ -39,7 +39,7 @@ func Returns(node *corev1.Node) bool {
 type placement struct {
 	// later is true if that Node is not ready for it yet.
 	later bool
-	// refusal explains why the Pod will not run while its Node is away, and what would change that.
+	// refusal explains why the Pod will not run while its Node is away, and names the fix.
 	refusal string
 }
 
@@ -134,7 +134,7 @@ func (p *places) unfit(node *corev1.Node, pod *corev1.Pod) string {
 	return lack(node, pod, p.residents[node.Name])
 }
 
-// untolerated returns a taint that keeps a Pod away. The passing ones are those that describe the state of a Node.
+// untolerated returns a taint that keeps a Pod away. A passing taint describes the state of a Node.
 func untolerated(node *corev1.Node, pod *corev1.Pod, passing bool) string {
 	for _, taint := range node.Spec.Taints {
 		domain, _, _ := strings.Cut(taint.Key, "/")
@@ -165,7 +165,7 @@ func repels(pod, other *corev1.Pod, a, b *corev1.Node) bool {
 	})
 }
 
-// lack names a port or a resource that the residents of a Node have taken. The scheduler would preempt those with a lower priority.
+// lack names a port or a resource that the residents of a Node have taken. The scheduler would preempt Pods of a lower priority.
 func lack(node *corev1.Node, pod *corev1.Pod, residents []*corev1.Pod) string {
 	wanted, used := resourcehelper.PodRequests(pod, resourcehelper.PodResourcesOptions{}), corev1.ResourceList{}
 	for _, other := range residents {
