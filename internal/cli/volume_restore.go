@@ -39,7 +39,8 @@ volume.
 
 If the claim already has a volume, you need --overwrite. Its Pods are then stopped once the backup is unpacked
 and verified. After they have restarted and stayed ready, the old data is saved as a backup that only --from
-selects, and then removed. If the volume's machine is dead, the volume is restored on another one.
+selects, and then removed. If the volume's machine is dead, the volume is restored on another one, and the old
+data stays as a retained volume.
 
 A name with * restores the newest backups of all claims that match and have no data. --missing restores only
 claims that exist in the cluster but have lost their folder, machine or volume. Both show a plan, ask once,

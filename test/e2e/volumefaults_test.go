@@ -111,7 +111,7 @@ func (s shop) testDeadHost(t *testing.T, p *hostPool) {
 		t.Errorf("the stock restic does not restore %s rows: %s\n%s", want, stock, count)
 	}
 
-	dead, _ := s.placeOf(t, shopClaim)
+	dead, newest := s.placeOf(t, shopClaim)
 	p.must(p.hosts[dead].PowerOff(t.Context()))
 	var why, command string
 	eventually(t, 4*time.Minute, "why offers the backup", func() string {
@@ -122,8 +122,14 @@ func (s shop) testDeadHost(t *testing.T, p *hostPool) {
 		}
 		return ""
 	})
-	logf(t, "%s\n%s", why, p.mustSlipway(strings.Fields(command)[1:]...))
+	restored := p.mustSlipway(strings.Fields(command)[1:]...)
+	logf(t, "%s\n%s", why, restored)
+	expectParts(t, restored, "retained volume", "volume discard")
 	eventually(t, 3*time.Minute, "the rows of the backup exist", saved.missingRows)
 	p.must(p.hosts[dead].PowerOn(t.Context()))
+	s.mustKubectl(t, "", "wait", "node/"+dead, "--for=condition=Ready", "--timeout=4m")
+	p.on(p.hosts[dead], "test -f "+newest+"/15/PG_VERSION")
+	kept := s.kubectl("", "get", "persistentvolumes", "-o", `jsonpath={.items[?(@.spec.persistentVolumeReclaimPolicy=="Retain")].metadata.name}`).stdout
+	s.mustKubectl(t, "", "patch", "persistentvolume", strings.TrimSpace(kept), "-p", `{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}`)
 	s.expectFolders(t, 1)
 }

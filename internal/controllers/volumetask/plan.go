@@ -136,7 +136,7 @@ func (s *state) fail(format string, values ...any) *plan.Decision {
 
 func (s *state) operate(run volumetasks.Run) plan.Operate {
 	run.Owner, run.Spec, run.Record = plan.RefTo(kind, s.Task), s.spec, s.record
-	run.Scheduled = s.Task.Labels[volumetasks.CreatorLabel] == volumetasks.ByPolicy
+	run.Scheduled = s.isScheduled()
 	run.Accepted = volumetasks.Accepts(s.Task)
 	return plan.Operate{System: volumetasks.System, Operation: run, Reason: "its step is " + string(s.record.Step), NoEvent: true}
 }

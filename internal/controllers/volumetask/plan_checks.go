@@ -229,7 +229,7 @@ func (s *state) checkSource() *plan.Decision {
 	case inplace.RecordOf(source).Active() && inplace.RecordOf(source).OutOfService() && !inplace.RecordOf(source).Ended():
 		return s.wait("Machine %s is being updated", source.Name)
 	case !s.sourceIsReady() && (s.switches() || s.isBackup()): // the job of prepare finds out whether the agent answers
-		return nil
+		return s.awaitKubelet()
 	case hostcare.RecordOf(source).MayBeOff() && (!hostcare.RecordOf(source).Maintenance || !s.sourceIsReady()):
 		return s.awaitHostCare(source.Name)
 	}

@@ -3,10 +3,14 @@
 package volumetask
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
@@ -24,12 +28,12 @@ func (s *state) savePatience() time.Duration {
 	return time.Minute + s.Job.Took
 }
 
-// saveReplaced returns nil when a restore may remove the old copy: it is in a backup, or its machine is dead. A copy that exists and
-// cannot be saved stays.
+// saveReplaced returns nil when a restore may remove the old copy: it is in a backup, or is lost with its Machine anyway. A copy that
+// cannot be saved stays, because a machine that does not answer may return with the newest data.
 func (s *state) saveReplaced() *plan.Decision {
-	isDead := s.record.Source.Machine == "" || s.record.OldSilent && !s.sourceIsReady()
+	source := named(s.Machines, s.record.Source.Machine)
 	switch {
-	case !s.isRestore() || !s.keeps(oldCopy) || s.record.OldSaved || isDead:
+	case !s.isRestore() || !s.keeps(oldCopy) || s.record.OldSaved || source == nil || !s.sourceIsReady() && s.isDiscardedOn(source):
 		return nil
 	case s.canceled():
 		return s.keepBoth("it was canceled after the switch")
@@ -42,8 +46,9 @@ func (s *state) saveReplaced() *plan.Decision {
 		s.record.OldSaved, s.record.Figures = true, append(s.record.Figures, s.Job.Figures...)
 		return s.save("its old copy is saved")
 	case s.Job.Silent && !s.sourceIsReady():
-		s.record.OldSilent = true
-		return s.save("its source does not answer")
+		s.record.Problem = fmt.Sprintf("the replaced data is not saved, because Machine %s does not answer%s; if its disk is lost, let the Machine go with: %s",
+			source.Name, retained, volumes.DiscardCommand(source))
+		return s.end(volumetasks.Succeeded)
 	case s.age() < s.savePatience() && s.Now.Sub(s.Job.Ended) < savePause:
 		return s.wait("the replaced data is not saved yet: %s", s.Job.Err)
 	case s.age() < s.savePatience():
@@ -51,4 +56,11 @@ func (s *state) saveReplaced() *plan.Decision {
 	}
 	s.record.Problem = records.Short("the replaced data could not be saved: "+s.Job.Err) + retained
 	return s.end(volumetasks.Succeeded)
+}
+
+// isDiscardedOn is true if a user has already consented to the loss of the old copies with their Machine.
+func (s *state) isDiscardedOn(machine *clusterv1.Machine) bool {
+	return volumes.Discards(machine, volumes.WholeDisk) || !slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool {
+		return s.keeper(v, oldCopy) != nil && !volumes.Discards(machine, v.Old.Name)
+	})
 }

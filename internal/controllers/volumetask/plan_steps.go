@@ -71,12 +71,15 @@ func (s *state) copy() *plan.Decision {
 	if s.isBackup() && len(s.users) > 0 && s.wantedConsistency() == storagev1.ConsistencyCommands { // it had no Pod at first
 		s.record.Consistency = storagev1.ConsistencyCommands
 	}
+	if waiting := s.awaitKubelet(); waiting != nil {
+		return waiting
+	}
 	s.freezeBesideJob()
 	s.freezeWithoutKubelet()
 	if !s.stopsPods() {
 		return s.advance(volumetasks.Finishing)
 	}
-	if waiting := s.awaitLastResort(); waiting != nil {
+	if waiting := first(s.spareWriters, s.awaitLastResort); waiting != nil {
 		return waiting
 	}
 	// The pass may have taken hours, and so may the wait after it.
@@ -166,6 +169,11 @@ func (s *state) stop() *plan.Decision {
 			return detaching
 		}
 		return cmp.Or(s.fence(placed), s.stopPods(placed, s.isRestore() || s.record.Fenced), s.advance(volumetasks.Finishing))
+	}
+	if s.isRestore() { // the Node may have failed since it has accepted the hold
+		if fencing := s.fence(placed); fencing != nil {
+			return fencing
+		}
 	}
 	return cmp.Or(s.stopPods(placed, s.isRestore()), s.startBarePods(), s.advance(volumetasks.Finishing))
 }

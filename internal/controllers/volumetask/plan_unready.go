@@ -26,6 +26,41 @@ const longestFence = 2 * time.Minute
 
 func (s *state) sourceIsReady() bool { return s.isReady(s.record.Source.Node) }
 
+// kubeletPatience is how long a Node may be not ready, as after a boot or a restart of its kubelet, before a policy works without it.
+const kubeletPatience = 3 * time.Minute
+
+func (s *state) isScheduled() bool {
+	return s.Task.Labels[volumetasks.CreatorLabel] == volumetasks.ByPolicy
+}
+
+// awaitKubelet returns nil unless the Node of the source is likely to be ready again soon. A task would otherwise end Pods without a hold,
+// or save them with another consistency than a user has chosen.
+func (s *state) awaitKubelet() *plan.Decision {
+	source, node := named(s.Machines, s.record.Source.Machine), named(s.live.Nodes, s.record.Source.Node)
+	if s.isRestore() || s.sourceIsReady() || source == nil || node == nil {
+		return nil
+	}
+	if care := hostcare.RecordOf(source); care.MayBeOff() && s.Now.Sub(care.Since).Abs() < startTimeout {
+		return s.awaitHostCare(source.Name)
+	}
+	justFailed := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && s.Now.Sub(c.LastTransitionTime.Time).Abs() < kubeletPatience
+	})
+	if justFailed && s.isScheduled() {
+		return s.wait("waiting up to %s for Node %s to be ready again", kubeletPatience, node.Name)
+	}
+	return nil
+}
+
+// spareWriters returns nil unless a scheduled backup would end Pods that nothing can start again. Nobody watches it, and they may still serve.
+func (s *state) spareWriters() *plan.Decision {
+	if !s.isBackup() || !s.isScheduled() || s.sourceIsReady() {
+		return nil
+	}
+	return s.fail("Node %s is not ready; `%s` saves the data, but its Pods may then stay stopped, because a freeze has failed: %s",
+		s.record.Source.Node, s.command("backup"), s.record.FreezeProblem)
+}
+
 // refuseSilentSource is for a Node that is not ready, and whose agent does not answer either.
 func (s *state) refuseSilentSource() *plan.Decision {
 	source := named(s.Machines, s.record.Source.Machine)
@@ -72,6 +107,9 @@ func (s *state) tryOtherConsistency() *plan.Decision {
 // leaveHold is for a Node that turns out to have failed before it has started the hold. No Pod was stopped yet.
 func (s *state) leaveHold() *plan.Decision {
 	if !s.isBackup() || s.record.FreezeProblem != "" {
+		if refused := s.spareWriters(); refused != nil {
+			return refused
+		}
 		return s.withoutHold(true, "is not ready")
 	}
 	s.record.Hold, s.record.Stopped = 0, time.Time{}

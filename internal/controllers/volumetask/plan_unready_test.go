@@ -12,7 +12,10 @@ import (
 
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons/reach"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
@@ -137,8 +140,12 @@ func TestRestoreSavesWhatItReplaces(t *testing.T) {
 	failSource(r.live)
 	r.expect(t, "the unused copy stays")
 	r.Job.Silent = true
-	r.expect(t, `\"oldSilent\":true`)
-	r.record.OldSilent, r.Job = true, volumetasks.Job{}
+	r.expect(t, "let the Machine go with: slipway volume discard a")
+	r.Job = volumetasks.Job{}
+	machines := r.Machines
+	r.Machines = machines[1:]
+	r.expect(t, string(volumetasks.ConfirmNew))
+	r.Machines, machines[0].Annotations = machines, map[string]string{volumes.ConsentAnnotation: "pvc-1"}
 	r.expect(t, string(volumetasks.ConfirmNew))
 	r.live.Nodes[0].Status.Conditions = ready // it has returned in time
 	r.runJob(t, volumetasks.SaveOld, "")
@@ -161,4 +168,45 @@ func TestDataGoesOnlyToANodeThatItsPeersReach(t *testing.T) {
 	r.record.Step, r.live.Volumes = volumetasks.Cleaning, r.live.Volumes[:2]
 	r.live.Volumes[1].Annotations = nil
 	r.expect(t, "Machine b has failed after the switch")
+}
+
+func TestBriefFailureChangesNoConsistency(t *testing.T) {
+	r := runningAt(t, volumetasks.Copying, "Move}}", stopBackup)
+	r.runJob(t, volumetasks.FirstPass, "")
+	r.live.Nodes[0].Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, LastTransitionTime: metav1.Time{Time: r.Now}}}
+	r.expect(t, `\"insteadOf\":\"Stop\"`) // a user does not wait
+	reboot := hostcare.Record{Step: hostcare.Verifying, Since: r.Now, Host: "a", Run: "1"}
+	r.Machines[0].Annotations = map[string]string{hostcare.RecordAnnotation: records.Encode(reboot)}
+	r.expect(t, "Waiting the host of Machine a reboots")
+	r.Machines[0].Annotations, r.Task.Labels = nil, map[string]string{volumetasks.CreatorLabel: volumetasks.ByPolicy}
+	r.expect(t, "Waiting waiting up to 3m0s for Node a")
+	checking := r.Snapshot
+	checking.Task = r.Task.DeepCopy()
+	checking.Task.Annotations = nil
+	expectPlan(t, checking, "Waiting waiting up to 3m0s for Node a")
+	r.Now = r.Now.Add(kubeletPatience)
+	r.expect(t, `\"insteadOf\":\"Stop\"`)
+}
+
+func TestScheduleEndsNoPodThatCannotReturn(t *testing.T) {
+	for _, step := range []volumetasks.Step{volumetasks.Copying, volumetasks.Stopping} {
+		r := runningAt(t, step, "Move}}", stopBackup)
+		r.record.FreezeProblem, r.Task.Labels = "no room", map[string]string{volumetasks.CreatorLabel: volumetasks.ByPolicy}
+		failSource(r.live)
+		if step == volumetasks.Copying {
+			r.runJob(t, volumetasks.FirstPass, "")
+		} else {
+			r.live.Holds[0].Status.StartTime = nil
+		}
+		r.expect(t, "its next step is Reverting")
+	}
+}
+
+func TestRestoreFencesANodeThatFailsDuringTheStop(t *testing.T) {
+	r := runningAt(t, volumetasks.Stopping, "Move", overwrite)
+	failSource(r.live)
+	r.live.Pods[0].DeletionTimestamp = &metav1.Time{Time: r.Now}
+	r.expect(t, string(volumetasks.Fence))
+	r.record.Fenced = true
+	r.expect(t, `"Immediately":true`)
 }

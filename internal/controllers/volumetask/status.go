@@ -130,8 +130,6 @@ func (s *state) summary() string {
 	}
 	if r.Problem != "" {
 		text += "; but " + r.Problem
-	} else if r.OldSilent && !r.OldSaved {
-		text += fmt.Sprintf("; the replaced data is not saved, because Machine %s does not answer", r.Source.Machine)
 	}
 	return text
 }

@@ -67,6 +67,8 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		t.Error("a machine that reports a problem counts as silent")
 	}
 	w.run(storagev1.Restore, volumetasks.SaveOld, "") // a missing folder needs no backup
+	w.unready = true
+	w.run(storagev1.Restore, volumetasks.SaveOld, "check that its disk is mounted")
 	w.record.Source.Machine = "gone"
 	for _, verb := range []volumetasks.Verb{volumetasks.Prepare, volumetasks.Fence, volumetasks.SaveOld} {
 		if !w.run(storagev1.Move, verb, "Machine gone").Silent {

@@ -61,6 +61,7 @@ type world struct {
 	record   volumetasks.Record
 	// verifyAll is for the next job.
 	verifyAll bool
+	unready   bool
 }
 
 func (w *world) must(errs ...error) {
@@ -120,7 +121,8 @@ func (w *world) run(action storagev1.Action, verb volumetasks.Verb, problem stri
 	ctx, ended := context.WithCancel(w.Context())
 	owner, spec := plan.Ref{Namespace: demo.Namespace}, storagev1.VolumeTaskSpec{ClusterName: demo.Name, Claim: "shop/data", Action: action}
 	spec.Backup.VerifyAll, w.verifyAll = w.verifyAll, false
-	w.must(w.operator.Operate(ctx, volumetasks.Run{Owner: owner, Verb: verb, Spec: spec, Record: w.record, Scheduled: true, Machines: []string{"b"}}))
+	run := volumetasks.Run{Owner: owner, Verb: verb, Spec: spec, Record: w.record, Scheduled: true, Machines: []string{"b"}, Unready: w.unready}
+	w.must(w.operator.Operate(ctx, run))
 	w.operator.Watch(ctx, "", func(types.NamespacedName) { ended() })
 	job := w.operator.Job(owner)
 	if (job.Err == "") != (problem == "") || !strings.Contains(job.Err, problem) || job.Warning != "" {

@@ -21,6 +21,9 @@ func (j *job) saveOld(ctx context.Context) error {
 		return err
 	}
 	folders := j.oldFolders()
+	if at := slices.Index(missing, true); at >= 0 && j.Unready { // the disk may return together with the Node
+		return fmt.Errorf("Machine %s is not ready, and lacks the folder %s; check that its disk is mounted", j.Record.Source.Machine, folders[at])
+	}
 	j.Record.Volumes = slices.DeleteFunc(slices.Clone(j.Record.Volumes), func(v volumetasks.Volume) bool {
 		at := slices.Index(folders, volumes.FolderOf(&v.Old))
 		return at < 0 || missing[at]

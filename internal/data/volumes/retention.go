@@ -38,7 +38,8 @@ func (j *job) applyRetention(ctx context.Context) error {
 	r.removeLeftovers(ctx)
 	found, err := r.catalog(ctx, s.Password)
 	// The backups of the claim's earlier volumes stay, and so does the newest of this one.
-	if at := slices.IndexFunc(found.backups, func(b volumetasks.Backup) bool { return b.Volume == j.Record.Volumes[0].Old.Name }); at >= 0 && err == nil {
+	isOwn := func(b volumetasks.Backup) bool { return b.Volume == j.Record.Volumes[0].Old.Name && !b.Replaced }
+	if at := slices.IndexFunc(found.backups, isOwn); at >= 0 && err == nil {
 		count, err = r.expire(ctx, found, found.backups[at], policy.Retention)
 	}
 	if err == nil {

@@ -135,17 +135,23 @@ func BackupOf(record Record, volume Volume) Backup {
 	}
 }
 
-// Expired returns the IDs to remove from a list, newest first. The rule is that of etcd's snapshots, so an empty successor of a volume
+// Expired returns the IDs to remove from a list that is newest first. The rule is that of etcd's snapshots, so an empty successor of a volume
 // displaces none of its backups. A provisional backup displaces only provisional ones, so the last good group stays whole.
+// Replaced data may be damaged, or the only copy of its rows. So it displaces nothing, and stays for the days of the retention.
 func Expired(list []Backup, verified Backup, retention etcdv1.Retention) []string {
 	asSnapshot := func(b Backup) snapshots.Info {
 		return snapshots.Info{Name: b.ID, Time: b.Time, ClusterUID: types.UID(b.Volume)}
 	}
 	var all []snapshots.Info
+	var replaced []string
 	for _, backup := range list {
-		if backup.Provisional || !verified.Provisional {
+		switch {
+		case backup.Replaced && backup.Volume == verified.Volume && verified.Time.After(backup.Time.AddDate(0, 0, max(int(retention.Daily), 1))):
+			replaced = append(replaced, backup.ID)
+		case backup.Replaced:
+		case backup.Provisional || !verified.Provisional:
 			all = append(all, asSnapshot(backup))
 		}
 	}
-	return snapshots.Expired(all, asSnapshot(verified), retention)
+	return append(snapshots.Expired(all, asSnapshot(verified), retention), replaced...)
 }

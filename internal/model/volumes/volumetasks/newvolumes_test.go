@@ -119,3 +119,19 @@ func TestBackupsOfEarlierVersionsRaiseNoFinding(t *testing.T) {
 		t.Errorf("new: %t, doubtful: %t", isNew, IsDoubtful(list, list[0]))
 	}
 }
+
+func TestReplacedDataHasItsOwnRetention(t *testing.T) {
+	at := func(id string, hours time.Duration) Backup {
+		return Backup{ID: id, Time: time.Unix(0, 0).Add(hours * time.Hour), Provisional: id == "replaced", Replaced: id == "replaced"}
+	}
+	for hours, want := range map[time.Duration][]string{30: nil, 60: {"replaced"}} {
+		list := []Backup{at("next", hours), at("replaced", 2), at("good", 1)}
+		if got := Expired(list, list[0], etcdv1.Retention{Newest: 1, Daily: 2}); !slices.Equal(got, want) {
+			t.Errorf("after %d hours, %q expire", hours, got)
+		}
+	}
+	list := []Backup{at("next", 3), at("replaced", 2)}
+	if got := Expired(list, list[0], etcdv1.Retention{Newest: 1, Daily: 1}); got != nil {
+		t.Errorf("the next backup displaces %q", got)
+	}
+}

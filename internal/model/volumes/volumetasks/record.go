@@ -114,9 +114,8 @@ type Record struct {
 	// Fenced is true once the agent of a source that is not ready has ended the containers. Unfenced is true if a restore continues without that.
 	Fenced   bool `json:"fenced,omitempty"`
 	Unfenced bool `json:"unfenced,omitempty"`
-	// OldSaved is true once a restore has saved the data that it replaces, and OldSilent if the source did not answer for that.
-	OldSaved  bool `json:"oldSaved,omitempty"`
-	OldSilent bool `json:"oldSilent,omitempty"`
+	// OldSaved is true once a restore has saved the data that it replaces.
+	OldSaved bool `json:"oldSaved,omitempty"`
 	// Detached is true from the step Switching on, and Switched once Pods may have used the new copy.
 	Detached bool `json:"detached,omitempty"`
 	Switched bool `json:"switched,omitempty"`
