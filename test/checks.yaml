@@ -184,6 +184,8 @@ shards:
     tests: [test/e2e TestSoak]
 - {name: soak-228, prepare: make images, steps: [{name: seed, run: make soak SEED=228, tests: [test/e2e TestSoak]}]}
 - {name: soak-234, prepare: make images, steps: [{name: seed, run: make soak SEED=234, tests: [test/e2e TestSoak]}]}
+- {name: soak-380, prepare: make images, steps: [{name: seed, run: make soak SEED=380, tests: [test/e2e TestSoak]}]}
+- {name: soak-398, prepare: make images, steps: [{name: seed, run: make soak SEED=398, tests: [test/e2e TestSoak]}]}
 - name: git
   required: true
   markdown: true

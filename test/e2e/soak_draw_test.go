@@ -62,7 +62,7 @@ func (table soakTable) draw(seed uint64) (names []string, _ error) {
 func (table soakTable) onlyNew(seed uint64, names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		row, _, _ := table.find(name) // the table has drawn it
-		return row.since != seed-(seed-1)%seedsPerBlock
+		return row.since != blockOf(seed)
 	})
 }
 

@@ -27,11 +27,16 @@ var pinnedSeeds = map[uint64]string{
 	228: "silence@db wireguard-device@last dead-webhook pod-routes@db kill-containerd@db volume-freeze firewall-reload management-off manifest@last " +
 		"maintain@first",
 	234: "api-table@last api-name@db no-load-balancer kill-kube-proxy@first no-dns-pods management-off power-cut stop-kubelet@db settings-pruned volume-drill",
+	380: "volume-disk-fills address@first no-udp@db pod-routes@first settings-pruned power@last replace@first firewall-reload kill-containerd@db " +
+		"cni-file@last kill-slipway-host@last no-metrics",
+	398: "installed-files@last worker-without-udp etcd-database@last kill-kube-proxy@last maintain@first power-cut network-restart@db volume-drill " +
+		"wireguard-device@db management-lost worker no-dns-pods",
 }
 
 // pinnedBlocks are checksums of the steps of all seeds, by the first seed of their block.
 var pinnedBlocks = map[uint64]string{
 	1: "0a0a38115b05b32a", 61: "837881d6254839ec", 121: "fecdf9613fb5df7a", 181: "c3c75d2f8f2bf7f2", 241: "2a14bff2558543d8", 301: "ee25c00df48095e5",
+	361: "7b31bdcdbafcbed4",
 }
 
 func mustDraw(t *testing.T, table soakTable, seed uint64) []string {
@@ -171,7 +176,7 @@ func TestSeedsOfShardsDrawEveryRow(t *testing.T) {
 func TestSeedsChooseTheirNetwork(t *testing.T) {
 	table := soakRows()
 	for _, seed := range seedsFrom(1, table.lastSeed()) {
-		if rented, err := table.isRented(seed, mustDraw(t, table, seed)); err != nil || rented != (seed >= 181 && seed <= 240) {
+		if rented, err := table.isRented(seed, mustDraw(t, table, seed)); err != nil || rented != (seed >= 181 && seed <= 240 || seed >= 361 && seed <= 420) {
 			t.Errorf("seed %d uses rented hosts: %t, %v", seed, rented, err)
 		}
 	}

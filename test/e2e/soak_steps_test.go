@@ -39,12 +39,15 @@ type soakNetwork string
 const (
 	privateSite   soakNetwork = "a private site"
 	rentedServers soakNetwork = "rented servers"
-	// firstRentedSeed begins the block of seeds that use rented servers.
-	firstRentedSeed = 181
 )
 
+// rentedBlocks begin the blocks of seeds that use rented servers.
+var rentedBlocks = []uint64{181, 361}
+
+func blockOf(seed uint64) uint64 { return seed - (seed-1)%seedsPerBlock }
+
 func networkOf(seed uint64) soakNetwork {
-	if seed >= firstRentedSeed && seed < firstRentedSeed+seedsPerBlock {
+	if slices.Contains(rentedBlocks, blockOf(seed)) {
 		return rentedServers
 	}
 	return privateSite
