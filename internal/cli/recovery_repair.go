@@ -25,7 +25,7 @@ The command starts stopped services. On a host, it restores the files, units and
 has installed, and deleted static Pod manifests of the control plane; your drop-ins stay. It rebuilds a damaged
 etcd member if the other members are a healthy majority; the old data stays on the machine. If it restores
 files, or finds no fault in a machine that does not work, it restarts containerd and the kubelet. Running
-containers survive that. It reports success after a test Pod has started on the Node.`,
+containers survive that. If the Node has room for a test Pod, it reports success only after one has started.`,
 		Example: example + "\n" + example + " --rebuild-etcd",
 		Args:    oneName("Machine"), ValidArgsFunction: t.completeNames(&flags, clustertree.MachineKind),
 		RunE: func(command *cobra.Command, arguments []string) error {

@@ -216,6 +216,9 @@ func (s state) beginStart(m Machine, record healing.Record, found finding) []pla
 	record.Started, record.Cause, record.Renews = true, found.message, record.Renews || found.reason == healing.ExpiredReason
 	record.Restored = record.ByUser && m.damage() != "" && found.reason != healing.ExpiredReason
 	record.Replaces = record.Restored && len(m.Report.Damage.Edited) > 0
+	if record.Replaces && found.reason != healing.FilesDamagedReason { // the user has come for another fault
+		record.Cause = healing.Damage{Edited: m.Report.Damage.Edited}.String() + "; " + record.Cause
+	}
 	return write(m, record.At(healing.Starting, s.Now))
 }
 
@@ -250,7 +253,11 @@ func (s state) finish(m Machine) []plan.Action {
 
 // test restarts the services once if the Pod fails on a machine that has seemed to work.
 func (s state) test(m Machine) []plan.Action {
-	if record := m.record(); !record.Started && s.LastFailure.Of(command(m, m, "test-pod")) {
+	switch record := m.record(); {
+	case !m.Report.TestsPods: // its Node has no room
+		record.Tested = false
+		return write(m, record.At(healing.Done, s.Now))
+	case !record.Started && s.LastFailure.Of(command(m, m, "test-pod")):
 		return s.beginStart(m, record, finding{})
 	}
 	return s.operate(m, m, healing.Done, "test-pod")

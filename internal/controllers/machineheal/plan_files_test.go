@@ -33,6 +33,8 @@ func TestRepairOfFiles(t *testing.T) {
 		{"Verifying", restored, healing.Report{TestsPods: true}, "starting a test Pod"},
 		{"Requested", user, healing.Report{TestsPods: true}, "starting a test Pod"},
 		{"Testing", user, healing.Report{TestsPods: true}, "test-pod on"},
+		{"Testing", user + `,"tested":true`, healing.Report{}, "(repaired)"},
+		{"Requested", user, healing.Report{Damage: edited.Damage, Stopped: []string{"kubelet"}}, "were changed: /a; services do not run"},
 	} {
 		s := damaged(1)
 		s.Machines[0].Report = &c.report

@@ -37,7 +37,9 @@ type heal struct{ *node.Node }
 func Run(n *node.Node, command string, args []string, output io.Writer) {
 	switch h := (heal{n}); {
 	case command == "inspect":
-		n.Fail(json.NewEncoder(output).Encode(h.inspect()))
+		found := h.inspect()
+		found.TestsPods = found.TestsPods && (!slices.Contains(args, "room") || h.hasRoom())
+		n.Fail(json.NewEncoder(output).Encode(found))
 	case command == "keep" && len(args) == 1:
 		h.inTurn(func() { h.keep(args[0]) })
 	case command == "start" && len(args) == 2:

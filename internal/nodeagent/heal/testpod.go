@@ -50,7 +50,6 @@ func (h heal) startTestPod() {
 	h.Remove(manifest)
 	defer h.Aside().Remove(manifest)
 	earlier, image := h.Containers(testPod), h.pauseImage()
-	h.refuseFullNode()
 	h.Store(folder+"/"+testPod+".yaml", fmt.Sprintf(testPodText, began.UnixNano(), image))
 	h.Put(folder+"/"+testPod+".yaml", manifest)
 	for ; h.OK(); h.Sleep(500 * time.Millisecond) {
@@ -78,8 +77,8 @@ func (h heal) pauseImage() string {
 	return own
 }
 
-// refuseFullNode keeps the kubelet from evicting another Pod, as it would for a static one.
-func (h heal) refuseFullNode() {
+// hasRoom is false if the kubelet would evict another Pod for a static one. It may wait for the API.
+func (h heal) hasRoom() bool {
 	var api kubeapi.Client
 	var own struct {
 		Status struct{ Allocatable struct{ Pods string } }
@@ -88,10 +87,9 @@ func (h heal) refuseFullNode() {
 		_ = api.Get("/api/v1/nodes/"+strings.TrimPrefix(api.User, "system:node:"), &own) // then the default applies
 	}
 	limit, _ := strconv.Atoi(own.Status.Allocatable.Pods)
-	sandboxes := strings.Fields(h.Ctr("containers", "list", "--quiet", `labels."io.cri-containerd.kind"==sandbox`))
-	if running := len(h.Tasks(sandboxes...)); running >= cmp.Or(limit, 110) {
-		h.Failf("the Node runs %d Pods, and has no room for a test Pod; move one to another Node", running)
-	}
+	asked := h.Aside() // the test reports a containerd that does not answer
+	sandboxes := strings.Fields(asked.Ctr("containers", "list", "--quiet", `labels."io.cri-containerd.kind"==sandbox`))
+	return len(asked.Tasks(sandboxes...)) < cmp.Or(limit, 110)
 }
 
 // complaint returns the kubelet's last error about the Pod.

@@ -42,8 +42,20 @@ func (k *kubelet) Exec(_ context.Context, _ []string, argv ...string) (string, e
 	return "old", nil
 }
 
+func TestFullNodeGetsNoTestPod(t *testing.T) {
+	for sandboxes, want := range map[int]string{109: `"TestsPods":true`, 110: `"TestsPods":false`} {
+		k := &kubelet{h: newMachine(t), sandboxes: sandboxes}
+		k.h.System = k
+		k.h.Store("/var/lib/kubelet/config.yaml", "staticPodPath: "+node.Manifests)
+		var output strings.Builder
+		if Run(k.h.Node, "inspect", []string{"room"}, &output); !k.h.OK() || !strings.Contains(output.String(), want) {
+			t.Errorf("%d Pods: got %s and %v, want %s", sandboxes, &output, k.h.Err, want)
+		}
+	}
+}
+
 func TestPodMustStart(t *testing.T) {
-	for want, k := range map[string]*kubelet{"<nil>": {}, "runc: not found": {broken: true}, "no room": {sandboxes: 110}} {
+	for want, k := range map[string]*kubelet{"<nil>": {}, "runc: not found": {broken: true}} {
 		k.h = newMachine(t)
 		k.h.System = k
 		k.h.Store("/var/lib/kubelet/config.yaml", "staticPodPath: "+node.Manifests)

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,16 +114,27 @@ func (e entry) holds(n *node.Node) bool {
 	case program:
 		return err == nil && target == "" && signature(info) == e.value
 	case link:
-		return target == e.value
+		meant, meantErr := os.Stat(n.Tree.At(filepath.Dir(e.path)) + "/" + e.value) // systemctl enable writes an absolute target
+		return target == e.value || err == nil && meantErr == nil && os.SameFile(info, meant)
 	case shared:
 		return err == nil && info.Mode()&0o111 != 0 && info.Size() > 0 || target == e.value
 	case sysctl:
 		lowest, _ := strconv.Atoi(e.value)
-		// An agent of the Pod network that cannot write ip_forward enables each link instead.
-		forwards := filepath.Base(e.path) == "ip_forward" && numberIn(n, filepath.Dir(e.path)+"/conf/lo/forwarding") == 1
-		return err != nil || numberIn(n, e.path) >= lowest || forwards
+		return err != nil || numberIn(n, e.path) >= lowest || mayBeLow(n, e.path)
 	}
 	return true // of a later version
+}
+
+// mayBeLow reports whether a sysctl is below its entry on purpose.
+func mayBeLow(n *node.Node, path string) bool {
+	name := filepath.Base(path)
+	if name == "ip_forward" { // an agent of the Pod network that cannot write it enables each link instead
+		return numberIn(n, filepath.Dir(path)+"/conf/lo/forwarding") == 1
+	}
+	// The administrator's limit returns at each boot, so no repair would last.
+	setting := regexp.MustCompile(fmt.Sprintf(`(?m)^[^#;\n]*%s[ \t]*=[ \t]*%d[ \t]*$`, regexp.QuoteMeta(name), numberIn(n, path)))
+	files := slices.Concat([]string{"/etc/sysctl.conf"}, n.Tree.Glob("/etc/sysctl.d/*.conf"), n.Tree.Glob("/usr/lib/sysctl.d/*.conf"))
+	return slices.ContainsFunc(files, func(file string) bool { return setting.MatchString(n.Tree.Text(file)) })
 }
 
 // hasCopy is false for a program that was overwritten, because its copy is a second link to it.

@@ -151,6 +151,26 @@ func TestChangesOfUsersStay(t *testing.T) {
 	}
 }
 
+func TestOwnLimitIsNoEdit(t *testing.T) {
+	h := newHost(t)
+	Settle(h.Node)
+	h.Store(watches, "9")
+	for setting, want := range map[string]bool{
+		"# ours\nfs.inotify.max_user_watches = 9": true, "# fs.inotify.max_user_watches=9": false, "fs.inotify.max_user_watches=90": false,
+	} {
+		h.Store("/etc/sysctl.d/99-own.conf", setting)
+		h.expect(map[bool]string{false: "edited=max_user_watches"}[want])
+	}
+}
+
+func TestUnitThatWasEnabledAgain(t *testing.T) {
+	h := newHost(t)
+	Change(h.Node, func() { h.Fail(h.Tree.Link(enabled, "../a.service")) }, enabled)
+	Settle(h.Node)
+	h.Fail(h.Tree.Link(enabled, h.Tree.At(unit)))
+	h.expect("")
+}
+
 func TestNoFindingWithoutAWholeRecord(t *testing.T) {
 	h := newHost(t)
 	h.Remove(completeFile) // an earlier version has installed it

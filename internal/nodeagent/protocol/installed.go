@@ -39,10 +39,13 @@ if [ -e "$root` + InstalledSettled + `" ]; then
       text) key=edited; [ -f "$file" ] && [ "$(sha256sum < "$file")" = "$value  -" ] ;;
       adopted | module) [ -e "$file" ] ;;
       program) case $programs in *"<$value $path>"*) ;; *) false ;; esac ;;
-      link) [ "$(readlink "$file")" = "$value" ] ;;
+      link) [ "$(readlink "$file")" = "$value" ] || [ "$file" -ef "${file%/*}/$value" ] ;;
       shared) { [ -x "$file" ] && [ -s "$file" ]; } || [ "$(readlink "$file")" = "$value" ] ;;
       sysctl) key=edited; [ ! -e "$file" ] || [ "$(cat "$file")" -ge "$value" ] ||
-        { [ "${path##*/}" = ip_forward ] && [ "$(cat "${file%/*}/conf/lo/forwarding")" = 1 ]; } ;;
+        if [ "${path##*/}" = ip_forward ]; then [ "$(cat "${file%/*}/conf/lo/forwarding")" = 1 ]; else
+          grep -Eqs "^[^#;]*${path##*/}[[:blank:]]*=[[:blank:]]*$(cat "$file")[[:blank:]]*\$" \
+            "$root/etc/sysctl.conf" "$root"/etc/sysctl.d/*.conf "$root"/usr/lib/sysctl.d/*.conf
+        fi ;;
     esac && continue
     [ -e "$file" ] || [ -L "$file" ] || key=lost
     case $(entries) in *"$kind $value $path"*) echo "installed-$key=$path" ;; esac

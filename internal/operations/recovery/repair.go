@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
 	"github.com/slipway-project/slipway/internal/model/machines/healing"
+	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -31,7 +32,8 @@ type Repair struct {
 
 // Run returns the result when the Machine works. It follows a repair that has already begun.
 func (r Repair) Run(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, report func(string)) (string, error) {
-	announce := sync.OnceFunc(func() { report(r.announcement(key.Name)) })
+	var once sync.Once
+	announce := func(machine *clusterv1.Machine) { once.Do(func() { report(r.announcement(machine)) }) }
 	if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.submit(ctx, c, key, now, announce) }); err != nil {
 		return "", fmt.Errorf("cannot repair Machine %s: %w", key.Name, err)
 	}
@@ -82,14 +84,18 @@ func repairResult(machine string, last healing.Record) string {
 	return text
 }
 
-func (r Repair) announcement(machine string) string {
+func (r Repair) announcement(machine *clusterv1.Machine) string {
+	text := "The repair of Machine " + machine.Name + " may restart its services, and rebuild its etcd member if it has a damaged one. Its volumes stay."
 	if r.RebuildEtcd {
-		return "The repair takes the etcd member of Machine " + machine + " out of its cluster, and rebuilds it from the other members. The old data stays."
+		text = "The repair takes the etcd member of Machine " + machine.Name + " out of its cluster, and rebuilds it from the other members. The old data stays."
 	}
-	return "The repair of Machine " + machine + " may restart its services, and rebuild its etcd member if it has a damaged one. Its volumes stay."
+	if repair.OnHost(machine) {
+		text += " It undoes edits of the files that Slipway has installed, and keeps the edited ones in " + healing.ReplacedFolder + ". Drop-ins stay."
+	}
+	return text
 }
 
-func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, announce func()) error {
+func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, announce func(*clusterv1.Machine)) error {
 	machine, cluster := &clusterv1.Machine{}, &clusterv1.Cluster{}
 	if err := c.Get(ctx, key, machine); err != nil {
 		return err
@@ -110,7 +116,7 @@ func (r Repair) submit(ctx context.Context, c client.Client, key client.ObjectKe
 	case r.RebuildEtcd && !machines.IsControlPlane(machine):
 		return errors.New("a worker has no etcd member; omit --rebuild-etcd")
 	}
-	announce()
+	announce(machine)
 	record := healing.RecordOf(machine)
 	if !record.Active() || record.Step == healing.Unknown {
 		record = record.Next(now)

@@ -57,7 +57,11 @@ func (h *Healer) Inspect(ctx context.Context, machine *clusterv1.Machine) (repor
 	if errors.Is(err, access.ErrUnsupported) {
 		err = healing.ErrUnsupported
 	} else if err == nil {
-		err = h.Nodes.Agent.Ask(ctx, on, access.Call{Args: []string{"heal", "inspect"}, Limit: inspectionTimeout}, &report)
+		args := []string{"heal", "inspect"}
+		if healing.RecordOf(machine).Step == healing.Testing {
+			args = append(args, "room") // only now, because it asks containerd and the API
+		}
+		err = h.Nodes.Agent.Ask(ctx, on, access.Call{Args: args, Limit: inspectionTimeout}, &report)
 	}
 	return report, err
 }

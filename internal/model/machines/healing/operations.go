@@ -58,7 +58,7 @@ type Report struct {
 	// Damage is empty in a container, and on a host without a record. NeedsBundle is true if the host has no intact copy of a damaged file.
 	Damage      Damage
 	NeedsBundle bool
-	// TestsPods is false if the kubelet runs no static Pods.
+	// TestsPods is false if the kubelet runs no static Pods, and in the step Testing also if its Node has no room.
 	TestsPods bool
 }
 
