@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -84,6 +86,28 @@ add rule inet wall a oifname br2 meta l4proto udp drop'`)
 	s.confDir = s.path("n3/net.d")
 	s.awaitConfiguration()
 	t.Logf("with open ports, the start and the proof took %s", time.Since(began).Round(time.Millisecond))
+}
+
+// TestNetnsJoinWithoutDefaultRoute has a host from which no Service can be tried.
+func TestNetnsJoinWithoutDefaultRoute(t *testing.T) {
+	const inside = "SLIPWAY_TEST_WITHOUT_ROUTES"
+	if os.Getenv("SLIPWAY_TEST_NETNS") == "" {
+		t.Skip("the test creates a network namespace and needs root; set SLIPWAY_TEST_NETNS=1")
+	}
+	if os.Getenv(inside) == "" {
+		cmd := exec.CommandContext(t.Context(), "unshare", "--net", os.Args[0], "-test.run=^"+t.Name()+"$")
+		cmd.Env = append(os.Environ(), inside+"=1")
+		if output, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, output)
+		}
+		return
+	}
+	changed := newWakeup()
+	trial := startAPITrial(t.Context(), &checker{service: netip.MustParseAddrPort("10.96.0.1:443")}, changed.send)
+	pauseOrWake(t.Context(), proxyPatience/3, changed)
+	if trial.problem() != "" {
+		t.Error("the node stays NotReady: " + trial.problem())
+	}
 }
 
 // TestNetnsExclusion runs the agents against an API server, with the rights and the policy of the manifest.

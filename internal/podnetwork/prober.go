@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -26,6 +27,8 @@ const (
 // prober exchanges the probes of all paths with the other agents.
 type prober struct {
 	changed wakeup // signals that a path needs other routes
+	// hurry repeats unanswered probes without the pause, while a new node waits for its first answer.
+	hurry atomic.Bool
 
 	mu      sync.Mutex
 	paths   map[netip.Addr]*path // by the other node's tunnel address
@@ -161,6 +164,9 @@ func (p *prober) tick() {
 	rounds := 0
 	for _, way := range p.paths {
 		before, answered := way.tunneled(), way.answers
+		if !answered && p.hurry.Load() {
+			way.wait = 0
+		}
 		if rounds < roundsPerTick && way.tick() {
 			rounds++
 			// The tunnel is first: an ARP request has the source of the packet that causes it, and the network may drop that of a pod.

@@ -8,10 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -70,6 +73,7 @@ func (a *agent) judgeReach(self node, nodes []node) reachVerdict {
 		now: time.Now(), self: self, nodes: nodes, contacts: append(contacts, a.encryption.sizes.contacts()...),
 		probes: listens || a.encryption.required(), configured: hasConflist(a.confDir), awaitAPI: a.apiTrial.problem,
 	})
+	a.prober.hurry.Store(v.held)
 	if a.recheck != nil {
 		a.recheck.Stop()
 	}
@@ -101,7 +105,7 @@ func startAPITrial(ctx context.Context, c *checker, changed func()) *apiTrial {
 	t := &apiTrial{text: fmt.Sprintf("%sthe Service kubernetes at %s %s", servicesFail, c.service, errNoAnswer)}
 	try := func(late bool) {
 		err := reachService(ctx, c.service)
-		passed := err == nil || errors.Is(err, errRefused) // as in checker.judge
+		passed := err == nil || errors.Is(err, errRefused) || lacksRoute(c.service) // a refusal counts as in checker.judge
 		if !passed && late {
 			_, noProxy := proxyMode(ctx)
 			passed = noProxy != nil
@@ -121,6 +125,15 @@ func startAPITrial(ctx context.Context, c *checker, changed func()) *apiTrial {
 		}
 	}()
 	return t
+}
+
+// lacksRoute is true on a host without a default route. Its own programs reach no Service, but its Pods do. The test sends no packet.
+func lacksRoute(address netip.AddrPort) bool {
+	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(address))
+	if err == nil {
+		_ = conn.Close()
+	}
+	return errors.Is(err, unix.ENETUNREACH)
 }
 
 // reachReporter writes the condition in the background, so that no repair waits for the API server.

@@ -108,3 +108,17 @@ func TestTrimmedNodeKeepsWhatTheJudgeReads(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestNewNodeRepeatsALostProbeAtOnce(t *testing.T) {
+	for _, held := range []bool{false, true} {
+		p, way := newProber(), &path{pair: testPair}
+		p.paths[testPair.other.tunnelAddress()] = way
+		p.hurry.Store(held)
+		for range 3 {
+			p.tick()
+		}
+		if way.asked != held {
+			t.Errorf("held is %t, and a second round has begun: %t", held, way.asked)
+		}
+	}
+}
