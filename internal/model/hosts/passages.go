@@ -45,6 +45,11 @@ type Passage struct {
 	Use     string
 }
 
+// Mirrored reports whether both nodes send from this port too. A stateful firewall then takes the packets of each for answers, without any rule.
+func (p Passage) Mirrored() bool {
+	return p.Protocol == "udp" && (p.Port == wireGuardPort || p.Port == probesPort)
+}
+
 // JoinTrial has the passages that were tried between two Hosts, and those on which no packet has arrived.
 type JoinTrial struct {
 	Own, Peer     Side

@@ -99,12 +99,18 @@ func reportArrivals(packets io.Reader, own netip.Addr, out io.Writer) {
 
 // knock ignores errors, because only the other side sees whether a packet has arrived.
 func knock(network, address string) {
+	var header []byte
+	if to, err := netip.ParseAddrPort(address); err == nil && network == protocol.MirroredUDP {
+		// The kernel or a program may hold the port, so this is a raw socket. IPv4 needs no checksum.
+		network, address = "ip4:17", to.Addr().String()
+		header, _ = binary.Append(nil, binary.BigEndian, []uint16{to.Port(), to.Port(), uint16(8 + len(trialMark)), 0})
+	}
 	conn, err := net.DialTimeout(network, address, time.Second/2)
 	if err != nil {
 		return
 	}
-	if network == "udp" {
-		_, _ = io.WriteString(conn, trialMark)
+	if network != "tcp" {
+		_, _ = conn.Write(append(header, trialMark...))
 	}
 	_ = conn.Close()
 }

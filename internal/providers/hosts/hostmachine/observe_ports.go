@@ -58,7 +58,8 @@ func (o *observer) observePorts(ctx context.Context, reader engine.Reader, s *Sn
 		}
 	}
 	peers, err := readPeers(ctx, reader, *s)
-	if len(peers) == 0 {
+	// Workers must not delay the recovery of a cluster that has lost its control planes.
+	if len(peers) == 0 || machines.IsControlPlane(s.Machine) && peers[0].APIPort == 0 {
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, trialsTimeout)

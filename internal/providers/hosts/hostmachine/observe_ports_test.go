@@ -26,6 +26,8 @@ import (
 type joinSite struct {
 	engine.Reader
 	now time.Time
+	// lost makes "old" a worker that has outlived its control planes.
+	lost bool
 }
 
 func claimedHost(name, address string) *hostsv1.Host {
@@ -56,6 +58,9 @@ func (r *joinSite) List(_ context.Context, into client.ObjectList, _ ...client.L
 	case *clusterv1.MachineList:
 		list.Items = []clusterv1.Machine{{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}}}
 		list.Items[0].Spec.InfrastructureRef.Name = "old"
+		if r.lost {
+			list.Items[0].Labels = nil
+		}
 	}
 	return nil
 }
@@ -98,6 +103,19 @@ func TestWorkerWithoutUDPIsNotInstalled(t *testing.T) {
 	o = &observer{remote: &joinProber{err: errors.New("no answer")}}
 	if got := closedAfter(0); got != "" {
 		t.Errorf("a trial that could not be made refuses the join: %s", got)
+	}
+}
+
+func TestWorkersDoNotDelayARecovery(t *testing.T) {
+	for lost, want := range map[bool]int{false: 1, true: 0} {
+		prober := &joinProber{}
+		s := Snapshot{
+			HostMachine: placedMachine("new"), Host: claimedHost("new", "10.0.0.2/32"), Cluster: &clusterv1.Cluster{}, Progress: &operations.Progress{ClaimID: "new"},
+			Machine: &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}},
+		}
+		if err := (&observer{remote: prober}).observePorts(t.Context(), &joinSite{lost: lost}, &s); err != nil || prober.trials != want {
+			t.Errorf("lost is %t: got %d trials, %v", lost, prober.trials, err)
+		}
 	}
 }
 

@@ -110,7 +110,11 @@ func tryJoin(ctx context.Context, runOwn, runPeer agentRunner, trial hosts.JoinT
 	for round := 0; round < joinRounds && len(missing()) > 0 && ctx.Err() == nil; round++ {
 		targets := map[bool][]string{}
 		for _, p := range missing() {
-			targets[!p.Inbound] = append(targets[!p.Inbound], fmt.Sprintf("%s/%s:%d", p.Protocol, sides[p.Inbound].address, p.Port))
+			network := p.Protocol
+			if p.Mirrored() {
+				network = protocol.MirroredUDP
+			}
+			targets[!p.Inbound] = append(targets[!p.Inbound], fmt.Sprintf("%s/%s:%d", network, sides[p.Inbound].address, p.Port))
 		}
 		for key, conn := range conns {
 			_, _ = fmt.Fprintln(conn, strings.Join(targets[key], " ")) // a failure ends the agent

@@ -69,6 +69,15 @@ func TestNetnsJoinTrial(t *testing.T) {
 		}
 		t.Logf("%s: %s", c[0], time.Since(began).Round(time.Millisecond))
 	}
+	// Each host has its own stateful firewall, which admits only UDP packets that mirror one that the host has sent.
+	must("ip", "netns", "exec", prefix+"-router", "nft", `flush ruleset; add table ip wall
+add set ip wall sent { type ipv4_addr . inet_service . inet_service; flags dynamic; }; add chain ip wall a { type filter hook forward priority 0; }
+add rule ip wall a add @sent { ip saddr . udp sport . udp dport }; add rule ip wall a ip daddr . udp dport . udp sport != @sent drop`)
+	for want, trial := range map[int]hosts.JoinTrial{0: hosts.NewJoinTrial(hosts.PodNetwork{Encrypts: true}, trial.Own, trial.Peer), 2: trial} {
+		if closed, err := tryJoin(t.Context(), own, peer, trial); len(closed) != want || err != nil {
+			t.Errorf("behind stateful firewalls: got %v, %v; want %d closed", closed, err, want)
+		}
+	}
 	if _, err := tryJoin(t.Context(), own, func(context.Context, access.Call) error { return errLost }, trial); !errors.Is(err, errLost) {
 		t.Errorf("with a node that does not answer: got %v", err)
 	}
