@@ -11,6 +11,7 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/addons/charts"
 	"github.com/slipway-project/slipway/internal/model/addons/nodestart"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -109,6 +110,30 @@ func (a analysis) withFailedInstallation(chain Chain) Chain {
 		if root.NeedsAction && chain.displaced == nil {
 			chain.displaced = &root
 		}
+	}
+	return chain
+}
+
+// withNetworkReport continues from a Node that waits for Slipway's Pod network to the report of the agent that holds it, which names the port.
+func (a analysis) withNetworkReport(start clustertree.Object, chain Chain) Chain {
+	isHeld := func(waits []nodestart.Wait) bool {
+		return len(waits) == 1 && waits[0].Part == nodestart.Network && (waits[0].Fault == "" || waits[0].Fault == addons.Unready)
+	}
+	root := chain.root()
+	if !isHeld(root.StartWaits()) {
+		return chain
+	}
+	for _, report := range AddonProblems(a.Tree) {
+		node := addons.FindingIn(report.Facts).Node
+		if report.Condition.Reason != addons.NetworkFailingReason || !slices.ContainsFunc(a.Machines, func(m clusterv1.Machine) bool {
+			return m.Status.NodeRef.Name == node && isHeld(nodestart.WaitsIn(m.Status.Conditions))
+		}) {
+			continue
+		}
+		if start.Kind == clusterv1.ClusterKind {
+			chain.Problems, chain.AlsoNotReady = nil, append([]string{root.String()}, chain.AlsoNotReady...)
+		}
+		chain.Problems = append(chain.Problems, report)
 	}
 	return chain
 }

@@ -46,7 +46,7 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
 		chain = a.withPreparation(a.withVolumes(start, a.withAddons(start, chain)))
 	}
-	return a.withOutcomes(start, a.withFailedInstallation(a.current(start, chain)))
+	return a.withOutcomes(start, a.withNetworkReport(start, a.withFailedInstallation(a.current(start, chain))))
 }
 
 func (a analysis) follow(start clustertree.Object) Chain {
