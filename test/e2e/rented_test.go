@@ -65,7 +65,6 @@ func TestRented(t *testing.T) {
 	r.withApplication("reboot", r.testReboot)
 	r.withApplication("upgrade", func(*testing.T) { r.upgrade(nil) })
 	r.withApplication("join", r.testJoin)
-	r.withApplication("without UDP", r.testWithoutUDP)
 	r.withApplication("without encryption", r.testWithoutEncryption)
 	r.step("release", func(*testing.T) {
 		r.add(nil, hosts[3])

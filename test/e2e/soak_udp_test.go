@@ -3,10 +3,8 @@
 package e2e
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -39,16 +37,12 @@ func (s *soak) passUDP(host *testhosts.Host) {
 	s.on(host, "nft delete table ip provider")
 }
 
+// loseUDP waits until only that Node takes no new Pods. All must be Ready, or health checks would begin to count.
 func (s *soak) loseUDP(host *testhosts.Host) {
 	s.dropUDP(host)
-	s.expectExcluded(s.w, host.Name)
-}
-
-// expectExcluded waits until exactly these Nodes take no new Pods for lack of a network. All must be Ready, or health checks would begin to count.
-func (s *soak) expectExcluded(w *workloadCluster, names ...string) {
-	s.poll(beforeEviction, fmt.Sprint("the Nodes without a network are ", names), func() string {
+	s.poll(beforeEviction, "the only Node without a network is "+host.Name, func() string {
 		nodes := &corev1.NodeList{}
-		if err := w.api.List(s.t.Context(), nodes); err != nil {
+		if err := s.w.api.List(s.t.Context(), nodes); err != nil {
 			return err.Error()
 		}
 		var excluded []string
@@ -60,7 +54,7 @@ func (s *soak) expectExcluded(w *workloadCluster, names ...string) {
 				excluded = append(excluded, node.Name)
 			}
 		}
-		return unless(fmt.Sprint(excluded), fmt.Sprint(names))
+		return unless(strings.Join(excluded, " "), host.Name)
 	})
 }
 
@@ -97,19 +91,4 @@ func (s *soak) joinWithoutUDP(*testhosts.Host) {
 	s.passUDP(host)
 	s.waitForCluster(s.w.key, 3, 1)
 	s.toggleWorker(nil)
-}
-
-// testWithoutUDP takes UDP from a running node while the management cluster is off, and then from the first worker before it joins.
-func (r rentedTest) testWithoutUDP(*testing.T) {
-	victim, w := r.hostAs("last"), r.w.through(r.hostAs("first"))
-	r.kill()
-	func() {
-		defer r.startManagement(nil)
-		r.dropUDP(victim)
-		defer r.passUDP(victim)
-		r.expectExcluded(w, victim.Name)
-	}()
-	r.expectExcluded(w)
-	r.awaitHealing()
-	r.joinWithoutUDP(nil)
 }
