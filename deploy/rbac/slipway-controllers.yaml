@@ -3211,6 +3211,7 @@ spec:
       "slipway.dev/continue-without": {"role": "request", "on": "ClusterClass, HelmChartProxy, MaintenancePolicy", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(continu.{6,12}|.{6,12}without)$"},
       "slipway.dev/check": {"role": "request", "on": "Host", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(ch.{2,4}|.{2,4}ck)$"},
       "slipway.dev/maintenance": {"role": "request", "on": "Host", "pattern": "^(|true|allow-outage)$", "type": "true or allow-outage", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(maint.{4,8}|.{4,8}nance)$"},
+      "slipway.dev/allow-outage": {"role": "request", "on": "Machine", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(allow.{5,9}|.{5,9}utage)$"},
       "slipway.dev/discard-volumes": {"role": "request", "on": "Machine", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(discard.{6,10}|.{6,10}volumes)$"},
       "slipway.dev/reinstall-addon": {"role": "request", "on": "Machine", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(reinsta.{6,10}|.{6,10}l-addon)$"},
       "slipway.dev/retry-update": {"role": "request", "on": "Machine", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(retry.{5,9}|.{5,9}pdate)$"},
