@@ -94,7 +94,8 @@ func findNames(s *source) ([]constant, error) {
 	var err error
 	described := map[string]bool{}
 	for _, c := range s.constants {
-		if !isName(c.value) {
+		// The agents are modules of their own, and repeat the constants that they share.
+		if !isName(c.value) || slices.ContainsFunc(names, func(other constant) bool { return other.value == c.value && other.comment == c.comment }) {
 			continue
 		}
 		names, described[c.value] = append(names, c), true

@@ -79,7 +79,9 @@ func (f *findings) checkPrivateNetwork(host *hostsv1.Host, system hostsv1.HostSy
 	var candidates []string
 	for _, own := range prefixes(system.OtherAddresses) {
 		// Bridges of virtual machines have the same address on all hosts.
-		reaches := func(peer netip.Prefix) bool { return own.Addr() != peer.Addr() && privateToward(system, peer.Addr()) == own }
+		reaches := func(peer netip.Prefix) bool {
+			return own.Addr() != peer.Addr() && privateToward(system, peer.Addr()) == own
+		}
 		if slices.ContainsFunc(others, func(other hostsv1.Host) bool {
 			return other.Name != host.Name && slices.ContainsFunc(addresses(other.Status.System), reaches)
 		}) {

@@ -13,8 +13,10 @@ import (
 const (
 	// rangesAnnotation is the older form of loadBalancerSourceRanges. It counts only without that field.
 	rangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
-	// The load balancer on the nodes' addresses writes these conditions. The second has the Service's ports on the nodes as its value.
-	servedCondition, heldCondition = "slipway.dev/Served", "slipway.dev/HoldsPorts"
+	// servedCondition on a Service says whether it has the addresses of the nodes, or why it has none.
+	servedCondition = "slipway.dev/Served"
+	// heldCondition on a Service lists its ports on the nodes in its message. They stay its own while it has no address, and across restarts.
+	heldCondition = "slipway.dev/HoldsPorts"
 )
 
 // service has the fields of a Service of the type LoadBalancer that decide who may reach it.
