@@ -62,7 +62,9 @@ func decide(s state) plan.Decision {
 		return cleanUp(s)
 	case needsBuild(s):
 		return awaitBuild(s)
-	case s.expired() && s.record.Cancelable() && !s.record.Blocked:
+	case s.record.Blocked: // it has no deadline
+		return plan.Wait(clusterv1.InPlaceUpdatingReason, s.record.Message(s.Machine))
+	case s.expired() && s.record.Cancelable():
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged)
 	case s.expired() && s.Machine.Annotations[inplace.RetryAnnotation] == s.record.ID:
 		return s.fail(s.timedOut("a user has ended the wait"), true)

@@ -226,7 +226,7 @@ func (s *state) checkSource() *plan.Decision {
 		return nil
 	case source == nil || !volumetasks.HasAgent(source):
 		return s.block("the volume is on %s, which is no Machine of the providers for hosts and containers", s.record.Source.Host)
-	case inplace.RecordOf(source).Active() && inplace.RecordOf(source).OutOfService() && !inplace.RecordOf(source).Ended():
+	case inplace.RecordOf(source).Active() && !inplace.RecordOf(source).Blocked: // a blocked update has no deadline, and leaves the node alone
 		return s.wait("Machine %s is being updated", source.Name)
 	case !s.sourceIsReady() && (s.switches() || s.isBackup()): // the job of prepare finds out whether the agent answers
 		return s.awaitKubelet()

@@ -13,6 +13,7 @@ import (
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons/reach"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -209,4 +210,14 @@ func TestRestoreFencesANodeThatFailsDuringTheStop(t *testing.T) {
 	r.expect(t, string(volumetasks.Fence))
 	r.record.Fenced = true
 	r.expect(t, `"Immediately":true`)
+}
+
+func TestBlockedUpdateHoldsNoTask(t *testing.T) {
+	for blocked, want := range map[bool]string{false: "is being updated", true: "Acting checking the size"} {
+		s := snapshotWith(t)
+		s.Task.Finalizers = []string{storagev1.VolumeTaskFinalizer}
+		update := inplace.Record{ID: "id", Change: "change", Step: inplace.Draining, Since: s.Now, Blocked: blocked}
+		s.Machines[0].Annotations = map[string]string{inplace.RecordAnnotation: records.Encode(update)}
+		expectPlan(t, s, want)
+	}
 }
