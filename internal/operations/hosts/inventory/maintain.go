@@ -171,6 +171,7 @@ func (v Inventory) checkMaintenance(ctx context.Context, host *hostsv1.Host, all
 // follow waits until the Machine of a Host has no pending work, or it has none.
 func (v Inventory) follow(ctx context.Context, of *hostsv1.Host, requested bool, limit time.Duration, advice string, pending func(*clusterv1.Machine) string,
 ) error {
+	var drain rebooting.BlockedDrain
 	return rebooting.Poll(ctx, limit, func(text string) { v.Report("%s", text) }, advice, func(ctx context.Context) (string, error) {
 		host := &hostsv1.Host{}
 		if err := v.Client.Get(ctx, client.ObjectKeyFromObject(of), host); err != nil {
@@ -181,6 +182,8 @@ func (v Inventory) follow(ctx context.Context, of *hostsv1.Host, requested bool,
 			return rebooting.Unread(err)
 		case metav1.HasAnnotation(host.ObjectMeta, hostsv1.MaintenanceAnnotation) != requested:
 			return "", fmt.Errorf("another client has changed the annotation %s of Host %s", hostsv1.MaintenanceAnnotation, host.Name)
+		case machine != nil && requested:
+			return pending(machine), drain.Check(time.Now(), machine)
 		case machine != nil:
 			return pending(machine), nil
 		case host.Spec.Claim != nil && host.Spec.Claim.Phase == hostsv1.ClaimActive:

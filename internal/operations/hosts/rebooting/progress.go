@@ -68,6 +68,7 @@ func Machines(ctx context.Context, c client.Reader, cluster client.ObjectKey) ([
 // Wait returns when a Run has ended or stopped.
 func Wait(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, id string, limit time.Duration, report func(string)) error {
 	key := client.ObjectKeyFromObject(cluster)
+	var drain BlockedDrain
 	return Poll(ctx, limit, report, "follow them with: "+WaitCommand(cluster), func(ctx context.Context) (string, error) {
 		list, err := Machines(ctx, c, key)
 		tree := clustertree.Tree{Cluster: &clusterv1.Cluster{}, Machines: list}
@@ -84,8 +85,19 @@ func Wait(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, id s
 		case resume != "":
 			return "the Cluster is paused; " + resume, nil
 		}
-		return diagnosis.RebootProgress(tree), nil
+		return diagnosis.RebootProgress(tree), drain.Check(time.Now(), postponed(tree)...)
 	})
+}
+
+// postponed returns the Machines whose reboots wait, once no other host is rebooting.
+func postponed(tree clustertree.Tree) (waiting []*clusterv1.Machine) {
+	run := hostcare.RunOf(tree.Cluster)
+	for i := range tree.Machines {
+		if run.Waiting != "" && hostcare.RecordOf(&tree.Machines[i]).Run == run.ID {
+			waiting = append(waiting, &tree.Machines[i])
+		}
+	}
+	return waiting
 }
 
 // Unread continues a Poll after most failed reads, because the management cluster may run on the host that reboots.
