@@ -84,6 +84,7 @@ func (r *restoreTest) testEndlessDrain(t *testing.T) {
 	w.mustKubectl(t, "", "create", "poddisruptionbudget", "server", "--selector=app=server", "--min-available=1")
 	before := r.workerState()
 	r.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo)
+	w.awaitStep(t, inplace.Draining) // the preparation has its own time
 	consent := r.advised(t, "kubectl annotate machine.*"+regexp.QuoteMeta(drains.ConsentAnnotation))
 	if after := r.workerState(); !slices.Equal(before, after) {
 		t.Errorf("workers and Pods were %q, and are %q", before, after)

@@ -24,7 +24,7 @@ import (
 const (
 	// retryPause follows a drain that looked possible and was given up, because each attempt stops Pods for minutes.
 	retryPause = 2 * time.Hour
-	// recoveryPatience is the time that an update gives a replica which starts slowly, while it keeps no Pod down. Its step ends later.
+	// recoveryPatience is the time that a drain gives a replica which starts slowly, while it keeps no Pod down. Its step ends later.
 	recoveryPatience = 20 * time.Minute
 	// permissionLifetime is the time for which a blocked update relies on its owner's checks of the window and of the other Machines.
 	permissionLifetime = 10 * time.Minute
@@ -73,8 +73,13 @@ func (o outlook) mayStop(obstacle drains.Obstacle) bool {
 }
 
 // stopsNow lets the other Pods of a budget recover first, so that replicas which can move are not down together.
+// The setting is for drains that cannot end, so it waits as long as a drain without it. The annotation follows such a wait.
 func (o outlook) stopsNow(obstacle drains.Obstacle) bool {
-	return o.mayStop(obstacle) && o.lasts(obstacle) && (!obstacle.Recovering || evictionBlock{}.lasts(o.state))
+	patience := budgetPatience
+	if obstacle.Kind == drains.Brief && !drains.HasConsent(o.Machine) {
+		patience = recoveryPatience
+	}
+	return o.mayStop(obstacle) && o.lasts(obstacle) && (!obstacle.Recovering || o.Now.Sub(o.drain.start) >= patience)
 }
 
 // blocking returns the obstacles for which the drain does not begin, or is given up. An operator keeps its time while no Pod is down.
@@ -87,7 +92,7 @@ func (o outlook) blocking() []drains.Obstacle {
 		case o.blocked: // an operator gets another chance, and a wait does not begin again
 			return isOfOperator(obstacle)
 		}
-		recovers := obstacle.Kind == drains.Brief && obstacle.Recovering && !drainsForCare(o.state) && o.Now.Sub(o.drain.start) < recoveryPatience
+		recovers := obstacle.Kind == drains.Brief && obstacle.Recovering && o.Now.Sub(o.drain.start) < recoveryPatience
 		return !o.lasts(obstacle) || recovers && (harmless || !o.begun) || obstacle.Kind == drains.AwaitsDrain && harmless
 	})
 }
@@ -254,7 +259,7 @@ func (p *classifiedPods) allowOutage(s state) {
 			p.stop, p.blocked = append(p.stop, obstacle.Pod), slices.Delete(p.blocked, blocked, blocked+1)
 			stopping[obstacle.Message] = true
 		default:
-			p.blocked[blocked].cause = evictionBlock{brief: true, message: "stopped when the other Pods of its budget are ready, or after five minutes"}
+			p.blocked[blocked].cause = evictionBlock{brief: true, message: "waits for the other Pods of its budget, and is stopped if they do not become ready"}
 		}
 	}
 }

@@ -13,8 +13,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/drains"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -152,6 +155,32 @@ func TestAllowedOutageSparesAReplicaWhileAnotherStarts(t *testing.T) {
 	u.expect("Waiting")
 	u.Now = u.Now.Add(budgetPatience)
 	u.expect("delete web-1, Acting")
+}
+
+func TestSettingStopsNoPodOfADrainThatCanEnd(t *testing.T) {
+	u := newUpdateDrain(t)
+	u.Cluster.Annotations = map[string]string{keys.AppliedAnnotation: effective.DrainOutage + "=true prod\n"}
+	u.addNode("b")
+	u.expect(begins)
+	u.evictFirst("b")
+	u.Now = u.Now.Add(recoveryPatience - time.Second)
+	u.expect("Waiting")
+	u.Now = u.Now.Add(time.Second)
+	u.expect("delete web-1, Acting")
+}
+
+func TestRebootWaitsForASlowReplica(t *testing.T) {
+	u := newUpdateDrain(t)
+	u.Machine.Annotations = map[string]string{hostcare.RecordAnnotation: records.Encode(hostcare.Record{Run: "run"}.At(hostcare.Draining, u.Now))}
+	u.addNode("b")
+	u.evictFirst("b")
+	for waited, blocks := range map[time.Duration]bool{recoveryPatience - time.Second: false, recoveryPatience: true} {
+		s := newState(u.Snapshot)
+		s.Now = s.Now.Add(waited)
+		if got := followBlock(s); (got != nil) != blocks {
+			t.Errorf("after %s: got %v", waited, got)
+		}
+	}
 }
 
 func TestBudgetAtZeroIsAWait(t *testing.T) {

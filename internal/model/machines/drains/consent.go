@@ -37,7 +37,12 @@ func occasion(machine metav1.Object) string {
 
 // AllowsOutage reports whether the present drain of a Machine may stop the Pods that cannot leave.
 func AllowsOutage(cluster, machine metav1.Object) bool {
-	return effective.Of(cluster).DrainOutage.Value || machine.GetAnnotations()[ConsentAnnotation] == occasion(machine)
+	return effective.Of(cluster).DrainOutage.Value || HasConsent(machine)
+}
+
+// HasConsent reports whether the annotation of a Machine allows the outage for its present drain.
+func HasConsent(machine metav1.Object) bool {
+	return machine.GetAnnotations()[ConsentAnnotation] == occasion(machine)
 }
 
 // ConsentCommand returns the command that allows the outage for the present drain of a Machine.
