@@ -63,7 +63,12 @@ func (c *chooser) step(n *node.Node) error {
 	servers := slices.Concat([]netip.Addr{current}, byPreference(given.Node, given.Servers), learnedServers(n))
 	grades := c.checkAll(servers, url, best)
 	highest := slices.Max(grades)
-	if next := servers[slices.Index(grades, highest)]; next != current {
+	next := servers[slices.Index(grades, highest)]
+	// No check reaches a control plane that has the endpoint's address again, because the rules lead that address to the current server.
+	if endpoint, _ := netip.ParseAddr(given.Name); highest < best && slices.Contains(given.Servers, endpoint) {
+		next = endpoint
+	}
+	if next != current {
 		log.Printf("%s now leads to %s, because %s has failed two checks", given.Name, next, current)
 		n.Locked(protocol.APIFolder, lockPatience, func() { n.Store(chosenFile, next.String()) })
 		return c.lead(n)

@@ -78,6 +78,26 @@ func TestTheNameLeadsToTheBestServer(t *testing.T) {
 	expect("after one is ready again", own)
 }
 
+// The endpoint is silent here, as it is while the rules lead it to an address that the control plane has left.
+func TestTheEndpointReturnsToItsOwnAddress(t *testing.T) {
+	c := newControlPlane(t)
+	given, servers := serversAt(t, c, 1)
+	moved, endpoint := given.Servers[0], netip.MustParseAddr("127.0.0.8")
+	given.Name, given.Servers = endpoint.String(), []netip.Addr{endpoint}
+	text, _ := json.Marshal(given)
+	c.write(givenFile, string(text))
+	c.write(chosenFile, moved.String())
+	servers[0].Store("/api/v1/namespaces/default/endpoints/kubernetes", `{"subsets":[{"addresses":[{"ip":"127.0.0.1"}]}]}`)
+	choice := &chooser{anonymous: kubeapi.Anonymous(), lead: func(*node.Node) error { return nil }}
+	for _, want := range []netip.Addr{moved, endpoint} { // a server that works stays, because the list may be that of an old backup
+		c.run(choice.step, learnInterval+interval)
+		if got := strings.TrimSpace(c.tree.Text(chosenFile)); got != want.String() {
+			t.Fatalf("the endpoint leads to %s, want %s", got, want)
+		}
+		servers[0].Delete("/readyz")
+	}
+}
+
 func TestTheNameReturnsToTheHostsFile(t *testing.T) {
 	for _, before := range []string{"127.0.0.1 localhost\n", "127.0.0.1 localhost", "127.0.0.1 localhost\r\n# 169.254.64.43 api.prod.internal\r\n", ""} {
 		c := newControlPlane(t)
