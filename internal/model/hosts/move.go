@@ -23,6 +23,9 @@ const (
 	CauseAddressLost hostsv1.FindingCause = "AddressLost"
 )
 
+// sharedRange is neither private nor public. VPNs use it, and their devices come up later than the host's own link.
+var sharedRange = netip.MustParsePrefix("100.64.0.0/10")
+
 // Move has the facts about a new address of a node.
 type Move struct {
 	// Begun is true from the agent's first change until the Node reports the address.
@@ -52,8 +55,10 @@ func successor(host *hostsv1.Host, facts Facts) netip.Prefix {
 	if host.Spec.NodeAddress != "" || facts.Move.Chosen.IsValid() {
 		return facts.Move.Chosen
 	}
-	hadOneNetwork := host.Spec.Claim == nil || host.Spec.Claim.NodeAddress == ""
-	bothPublic := !lost.IsPrivate() && !reached.Addr().IsPrivate()
+	entersVPN := sharedRange.Contains(reached.Addr()) && !sharedRange.Contains(lost) // the host may have got it after its node
+	hadOneNetwork := (host.Spec.Claim == nil || host.Spec.Claim.NodeAddress == "") && !entersVPN
+	isPublic := func(address netip.Addr) bool { return !address.IsPrivate() && !sharedRange.Contains(address) }
+	bothPublic := isPublic(lost) && isPublic(reached.Addr())
 	if reached.Addr() != facts.Move.VirtualIP && (hadOneNetwork || bothPublic || reached.Contains(lost)) {
 		return reached
 	}
