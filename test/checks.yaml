@@ -139,7 +139,7 @@ shards:
   markdown: true
   prepare: make images from-images && hack/prerequisites traefik
   e2e: [TestRented]
-- {name: rented-life, required: true, prepare: make images, e2e: [TestRentedControlPlanes]}
+- {name: rented-life, required: true, prepare: make images, e2e: [TestRentedControlPlanes, TestAddressOfEndpoint]}
 - name: total-loss
   required: true
   markdown: true

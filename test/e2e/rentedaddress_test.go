@@ -53,7 +53,9 @@ func (l *rentedLife) expectReturn(t *testing.T, controlPlanes int, change func()
 			if got := l.w.kubectl("", "get", "--raw=/api/v1/nodes/"+node.Name+"/proxy/healthz", "--request-timeout=5s"); got.exitCode != 0 {
 				return got.String()
 			}
-			l.on(host, "test ! -e /var/lib/slipway/host/address")
+			if l.isMoving(host) {
+				return "the agent on " + host.Name + " has not ended the change"
+			}
 		}
 		return ""
 	})
@@ -64,6 +66,10 @@ func (l *rentedLife) expectReturn(t *testing.T, controlPlanes int, change func()
 	l.expectContexts(l.controlPlanes())
 	l.w.testPods(t, 1)
 	expectSame(t)
+}
+
+func (p *hostPool) isMoving(host *testhosts.Host) bool {
+	return p.on(host, "test ! -e /var/lib/slipway/host/address || echo begun") != ""
 }
 
 func isErrorFinding(finding hostsv1.Finding) bool { return finding.Severity == hostsv1.SeverityError }
@@ -92,7 +98,7 @@ func (l *rentedLife) testAllAddresses(t *testing.T) {
 		l.giveAddress(l.worker, l.worker.FreshAddress())
 		l.mustKubectl("", "patch", "host", workerHost, "--type=merge", "-p", fmt.Sprintf(`{"spec": {"address": %q}}`, l.worker.Address))
 		eventually(t, hostTimeout, "the worker has begun, and cannot end without the API", func() string {
-			return unless(l.on(l.worker, "test ! -e /var/lib/slipway/host/address || echo begun"), "begun")
+			return unless(fmt.Sprint(l.isMoving(l.worker)), "true")
 		})
 		l.kill()
 		l.startForeground()

@@ -12,8 +12,13 @@ const (
 	// The former address may already lead to another link.
 	rerouteScript = `link=$(ip -o address show to $1/32 | cut -d ' ' -f 2)
 ip route delete $2/32 dev $link 2>/dev/null || true; ip route replace $3/32 dev $link; ip neighbour flush all`
-	// The boot script reads the file.
-	readdressScript = `ip address add $2/32 dev eth0; ip address delete $1/32 dev eth0; echo $2 >/etc/rented-address`
+	// The boot script reads the first file. A network manager would bring the former address back, and may remove it before the last line.
+	readdressScript = `echo $2 >/etc/rented-address; ip address add $2/32 dev eth0
+for manager in systemd-networkd:/etc/systemd/network/10-eth0.network NetworkManager:/etc/NetworkManager/system-connections/eth0.nmconnection; do
+  [ -e ${manager#*:} ] || continue
+  sed -i "s|=$1/32|=$2/32|" ${manager#*:}; grep -qF "=$2/32" ${manager#*:}; systemctl restart ${manager%:*}
+done
+ip address delete $1/32 dev eth0 || [ -z "$(ip -o address show to $1/32)" ]`
 )
 
 // FreshAddress returns an address for MoveTo that no host has had.

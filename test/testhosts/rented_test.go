@@ -118,6 +118,8 @@ func TestRentedSystems(t *testing.T) {
 		t.Run(strings.Join(h.System, " "), func(t *testing.T) {
 			peer := hosts[(i+1)%len(hosts)]
 			expectRented(t, h, 1400, peer)
+			must(t, h.MoveTo(t.Context(), h.FreshAddress()))
+			expectRented(t, h, 1400, peer)
 			h.MustRun(t, "ip link set eth0 down; sleep 1; ip link set eth0 up")
 			expectRented(t, h, 1400, peer)
 			h.MustRun(t, "systemctl try-restart NetworkManager systemd-networkd")

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -133,10 +134,11 @@ ip netns exec $1 sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'`)
 
 // Each round kills the members that move just after an acknowledged write. The router has no way to an address that has been given up.
 func TestEtcdFollowsNewAddresses(t *testing.T) {
-	program := os.Getenv("SLIPWAY_TEST_ETCD")
-	if os.Getenv("SLIPWAY_TEST_NETNS") != "1" || program == "" {
-		t.Skip("SLIPWAY_TEST_NETNS=1 and SLIPWAY_TEST_ETCD=PROGRAM are not set: the test creates namespaces and needs root")
+	binaries := os.Getenv("SLIPWAY_TEST_BINARIES")
+	if os.Getenv("SLIPWAY_TEST_NETNS") != "1" || binaries == "" {
+		t.Skip("SLIPWAY_TEST_NETNS=1 or SLIPWAY_TEST_BINARIES is not set: the test runs etcd in namespaces and needs root")
 	}
+	program := filepath.Join(binaries, "etcd")
 	for _, rounds := range [][]string{{"11", "1"}, {"11 2 3", "21 22 23", "22 21 23", "21 23 22", "23 22 21"}} {
 		all := startEtcdHosts(t, program, len(strings.Fields(rounds[0])))
 		for i, round := range rounds {
