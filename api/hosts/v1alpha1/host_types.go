@@ -325,7 +325,8 @@ type Finding struct {
 	// +required
 	Check Check `json:"check"`
 
-	// cause distinguishes some findings of a check for programs: JumpHostFails, NoRoute or RulesNotWritten.
+	// cause distinguishes some findings of a check for programs: AddressChanging, AddressLost, DiskFills, JumpHostFails, NoRoute,
+	// RulesNotWritten or VolumeDiskFills.
 	// +optional
 	Cause FindingCause `json:"cause,omitempty"`
 
