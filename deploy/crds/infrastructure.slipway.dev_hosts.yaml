@@ -325,8 +325,9 @@ spec:
                   description: Finding is a problem of a host.
                   properties:
                     cause:
-                      description: 'cause distinguishes some findings of a check for
-                        programs: JumpHostFails, NoRoute or RulesNotWritten.'
+                      description: |-
+                        cause distinguishes some findings of a check for programs: AddressChanging, AddressLost, DiskFills, JumpHostFails, NoRoute,
+                        RulesNotWritten or VolumeDiskFills.
                       type: string
                     check:
                       description: check is the check that found it.
