@@ -58,12 +58,11 @@ func CloudWarnings(cluster *clusterv1.Cluster, infrastructure hostsv1.HostCluste
 			"Unless you have allowed that address for all control planes, %s.", deliversOnlyOwn(host), virtual, nameAdvice(cluster)))
 	}
 	ranges, _ := addons.ParseRanges(addons.Addresses(cluster)) // the add-on reports a mistake
-	if len(ranges) == 0 {
-		return warnings
-	}
-	if host := inCloud(ranges[0].First, cluster.Name, all); host != nil {
-		warnings = append(warnings, fmt.Sprintf(`%s. Nobody would then reach LoadBalancer Services at %s. To serve them on the addresses of the nodes, `+
-			`write "loadBalancer: {nodeAddresses: true}" in the ClusterSettings, without addresses.`, deliversOnlyOwn(host), ranges[0]))
+	for _, announced := range ranges {
+		if host := inCloud(announced.First, cluster.Name, all); host != nil {
+			return append(warnings, fmt.Sprintf(`%s. Nobody would then reach LoadBalancer Services at %s. To serve them on the addresses of the nodes, `+
+				`write "loadBalancer: {nodeAddresses: true}" in the ClusterSettings, without addresses.`, deliversOnlyOwn(host), announced))
+		}
 	}
 	return warnings
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
@@ -83,7 +82,7 @@ func (a *Acquisition) probe(ctx context.Context, parts []Part) error {
 		}
 		client := *a.client
 		if _, noGo := gobuild.FindGo(); noGo != nil || !slices.Contains(a.origins(p), FromSource) {
-			client.ProbeTimeout = 15 * time.Second // a slow network is better than none
+			client.ProbeTimeout = patientProbe // a slow network is better than none
 		}
 		probes.Go(func() {
 			if err := client.Probe(ctx, official.file); err != nil {
@@ -198,10 +197,15 @@ func (a *Acquisition) keep(set Set, p Part, reason error) bool {
 	}
 	records, err := readRecords(a.Dir(set), set.Parts)
 	former := records[p.Name]
-	if err != nil || catalog.MinorOf(former.Version) != catalog.MinorOf(p.Version) || !p.isComplete(former) {
+	related := catalog.MinorOf(former.Version) == catalog.MinorOf(p.Version) || p.anyRelease && former.Version != ""
+	if err != nil || !related || !p.isComplete(former) {
 		return false
 	}
-	a.Options.Noticef("%s stays in use. To use %s: %v", Part{Name: p.Name, Version: former.Version}, p.Version, reason)
+	although := ""
+	if p.hasDefect(former.Version) {
+		although = ", although it " + p.defect.effect
+	}
+	a.Options.Noticef("%s stays in use%s. To use %s: %v", Part{Name: p.Name, Version: former.Version}, although, p.Version, reason)
 	a.settle(set, p)
 	return true
 }

@@ -372,3 +372,19 @@ func TestProgramsOfAnotherArchitecture(t *testing.T) {
 	err = target.Ensure(t.Context(), Set{Name: "runtime", Parts: []Part{runc}})
 	buildtest.ExpectError(t, err, "runc v1.5.3 for "+otherArchitecture, "runc."+otherArchitecture, releases.MirrorEnvironment)
 }
+
+func TestCachedReleaseWithADefectStaysWithoutANetwork(t *testing.T) {
+	buildtest.NoGo(t)
+	t.Setenv(buildenv.FromEnvironment, "")
+	buildtest.StartMirror(t, nil)
+	runc := runcPart("..", "v1.6.0")
+	runc.Substitute = "" // as for hosts
+	set := Set{Name: "runtime", Parts: []Part{runc}}
+	var notice string
+	a := newTestAcquisition(t, buildenv.Options{CacheDir: t.TempDir(), Notice: func(text string) { notice += text }})
+	stage := buildtest.WriteTree(t, map[string]string{"runc": "program"})
+	buildtest.Succeed(t, Install(stage, a.Dir(set), set, "runc", Record{Version: "v1.5.3", Origin: fromRelease, Files: []string{"runc"}}))
+	if err := a.Ensure(t.Context(), set); err != nil || !strings.Contains(notice, "runc v1.5.3 stays in use, although it lacks") {
+		t.Errorf("got %v, with the notice %q", err, notice)
+	}
+}

@@ -6,11 +6,15 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 )
+
+// patientProbe limits the probe of a release whose alternative is worse than waiting.
+const patientProbe = 15 * time.Second
 
 // officialRelease is a release file with programs of a part.
 type officialRelease struct {
@@ -84,17 +88,29 @@ func (a *Acquisition) chooseInMirror(ctx context.Context, p Part) {
 	}
 	former := p
 	former.project = p.formerProject
-	var candidates []officialRelease
+	var candidates, defective []officialRelease
 	for _, variant := range []Part{p, former} {
 		for _, version := range a.releasedVersions(variant) {
-			candidates = append(candidates, officialRelease{version, a.releaseFile(variant, version)})
+			list := &candidates
+			if p.hasDefect(version) {
+				list = &defective
+			}
+			*list = append(*list, officialRelease{version, a.releaseFile(variant, version)})
 		}
 	}
+	candidates = append(candidates, defective...)
 	if len(candidates) == 1 {
 		return
 	}
+	client, problems := *a.client, map[officialRelease]error{}
+	if len(defective) > 0 {
+		client.ProbeTimeout = patientProbe // a slow network is better than a defect
+	}
 	at := slices.IndexFunc(candidates, func(one officialRelease) bool {
-		return a.client.Downloaded(one.file) || a.client.Probe(ctx, one.file) == nil
+		if !client.Downloaded(one.file) {
+			problems[one] = client.Probe(ctx, one.file)
+		}
+		return problems[one] == nil
 	})
 	if at < 0 || candidates[at] == wanted {
 		return
@@ -105,11 +121,7 @@ func (a *Acquisition) chooseInMirror(ctx context.Context, p Part) {
 		a.Options.Noticef("Nodes get %s. For older hosts, add %s to the mirror, and build with --from release.", p.formerProject, wanted.file.URL)
 	}
 	if p.hasDefect(chosen.version) {
-		advice := ""
-		if a.client.Checksum(wanted.file) == "" {
-			advice = ", and its official checksum to the file in " + releases.ChecksumsEnvironment
-		}
-		a.Options.Noticef("Nodes get %s from the mirror, which %s. Add %s to the mirror%s, or build with --from source.",
-			Part{Name: p.Name, Version: chosen.version}, p.defect.effect, wanted.file.URL, advice)
+		a.Options.Noticef("Nodes get %s from the mirror, which %s. To avoid that, build with --from source, or let the mirror provide %s: %v",
+			Part{Name: p.Name, Version: chosen.version}, p.defect.effect, wanted.version, problems[wanted])
 	}
 }

@@ -52,7 +52,7 @@ func (c *Client) officialChecksum(ctx context.Context, official, download string
 	}
 	if kept, err := os.ReadFile(keep); err == nil {
 		if checksum, err := parseOfficial(string(kept), name, algorithm); err == nil {
-			return checksum, nil
+			return checksum, c.list(checksum, official)
 		}
 	}
 	content, err := c.readOfficial(ctx, address)
