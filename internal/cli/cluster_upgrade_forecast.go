@@ -34,7 +34,7 @@ func (t *tool) forecastUpgrade(ctx context.Context, m *managementCluster, flags 
 		t.printNote("there is no forecast of the machines: %s", phrase.OneLine(err.Error()))
 		return nil, ctx.Err()
 	}
-	for _, warning := range slices.Concat(predicted.Shrinkage.Redundancy, predicted.Shrinkage.Addresses, predicted.StuckDrains) {
+	for _, warning := range slices.Concat(predicted.Shrinkage.Redundancy, predicted.Shrinkage.Addresses, predicted.LeavingBackends, predicted.StuckDrains) {
 		t.warnf("%s", warning)
 	}
 	if flags.dryRun {

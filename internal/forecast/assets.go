@@ -41,7 +41,7 @@ type assets struct {
 	onNodeAddresses bool
 	servers         []server
 	// logins has spec.address of each server, by Host.
-	logins    map[string]string
+	logins    map[string]login
 	snapshots *etcdv1.EtcdSnapshotPolicySpec
 	backups   *storagev1.Backups
 	// claims have local volumes.
@@ -70,6 +70,12 @@ type server struct {
 	host, machine string
 	address       netip.Addr
 	controlPlane  bool
+}
+
+// login is spec.address of a Host. isOwn is true if the host has that and the address of its node.
+type login struct {
+	address string
+	isOwn   bool
 }
 
 // assets omits the Clusters that are being deleted.
@@ -121,7 +127,7 @@ func (s *Simulator) snapshotPolicies() (policies []etcdv1.EtcdSnapshotPolicy) {
 }
 
 func (s *Simulator) controlPlaneAssets(cluster *clusterv1.Cluster) *assets {
-	own := &assets{workers: map[groupKey]*groupAssets{}, logins: map[string]string{}}
+	own := &assets{workers: map[groupKey]*groupAssets{}, logins: map[string]login{}}
 	find := func(ref clusterv1.ContractVersionedObjectReference) *unstructured.Unstructured {
 		return s.Store.Find(schema.GroupKind{Group: ref.APIGroup, Kind: ref.Kind}, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
 	}
@@ -223,8 +229,8 @@ func (s *Simulator) addMachineAssets(all map[types.NamespacedName]*assets) {
 		}
 		ref := machine.Spec.InfrastructureRef
 		if host := claimed[types.NamespacedName{Namespace: machine.Namespace, Name: ref.Name}]; host != nil && refersTo(ref, hosts.MachineKind) {
-			own.servers = append(own.servers, server{host.Name, machine.Name, outerAddress(host), machines.IsControlPlane(machine)})
-			own.logins[host.Name] = host.Spec.Address
+			own.servers = append(own.servers, server{host.Name, machine.Name, hosts.OuterAddress(host), machines.IsControlPlane(machine)})
+			own.logins[host.Name] = login{host.Spec.Address, hosts.IsReachedAtOwnAddress(host)}
 		}
 	}
 }
@@ -245,16 +251,6 @@ func (a *assets) groupOf(machine *clusterv1.Machine) *groupAssets {
 	}
 	return &groupAssets{}
 }
-
-// outerAddress prefers the public address of a Host, which behind NAT is not that of its node.
-func outerAddress(host *hostsv1.Host) netip.Addr {
-	if address, _ := netip.ParseAddr(host.Spec.Address); isPublic(address) && host.Spec.Jump == nil {
-		return address
-	}
-	return hosts.NodeAddress(host.Status.System).Addr()
-}
-
-func isPublic(address netip.Addr) bool { return address.IsGlobalUnicast() && !address.IsPrivate() }
 
 // follow takes the effects of a class from an equal Cluster, which was simulated instead.
 func (a *assets) follow(model *assets) {

@@ -72,6 +72,8 @@ type Forecast struct {
 	Mistakes []string `json:"mistakes,omitempty"`
 	// Warnings name mistyped settings, and the hazards of upgrades, which the caller finds in the workload clusters.
 	Warnings []string `json:"warnings,omitempty"`
+	// LeavingBackends are the Warnings about addresses that leave the load balancer of an API.
+	LeavingBackends []string `json:"-"`
 	// StuckDrains are the Warnings about updates in place whose drain cannot end.
 	StuckDrains []string `json:"-"`
 	// Notes are sentences about unread objects and about assumptions.

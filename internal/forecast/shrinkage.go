@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -30,7 +31,7 @@ func (s *Simulator) addShrinkage(f *Forecast, before map[client.ObjectKey]*asset
 	for _, effect := range effects {
 		replaced[effect.Cluster] = effect.Machines
 	}
-	var workers, redundancy, addresses, backups byCluster
+	var workers, redundancy, addresses, backends, backups byCluster
 	for _, cluster := range s.clusterObjects() {
 		key := client.ObjectKeyFromObject(cluster)
 		had, has := before[key], after[key]
@@ -42,11 +43,15 @@ func (s *Simulator) addShrinkage(f *Forecast, before map[client.ObjectKey]*asset
 		}
 		workers.add(cluster, fewerWorkers(had, has, s.pruned.names)...)
 		redundancy.add(cluster, lessRedundancy(had, has)...)
-		addresses.add(cluster, slices.Concat(fewerAddresses(had, has), leavingServers(had, has, replaced[key.String()]))...)
+		lost, behindBalancer := leavingServers(had, has, replaced[key.String()])
+		addresses.add(cluster, slices.Concat(fewerAddresses(had, has), lost)...)
+		backends.add(cluster, behindBalancer...)
 		backups.add(cluster, slices.Concat(weakerBackups(key, had, has, secrets), s.replacedKeys(key, secrets))...)
 	}
 	f.Shrinkage = Shrinkage{workers.lines(), redundancy.lines(), addresses.lines(), backups.lines()}
 	f.Losses = slices.Concat(f.Losses, f.Shrinkage.Workers, f.Shrinkage.Redundancy, f.Shrinkage.Addresses, f.Shrinkage.Backups)
+	f.LeavingBackends = backends.lines()
+	f.Warnings = append(f.Warnings, f.LeavingBackends...)
 }
 
 // title is the same for the Clusters of a fleet, so that they share a line.
@@ -140,36 +145,40 @@ func containsRange(ranges []addons.Range, part addons.Range) bool {
 	}
 }
 
-// leavingServers names the addresses that others may know: the public ones, and the private ones that lead to Services or to the API.
-// A replaced Machine counts, because its successor can get another Host.
-func leavingServers(had, has *assets, replaced []string) (lost []string) {
-	byUse := map[string][]string{}
+// leavingServers names the addresses that others may know. One that only the load balancer of the API knows is no loss, because clients
+// keep their endpoint.
+func leavingServers(had, has *assets, replaced []string) (lost, behindBalancer []string) {
+	var ofClients, ofBalancer []hosts.Departure
 	for _, old := range had.servers {
 		forAPI := old.controlPlane && hosts.ExposesControlPlanes(had.endpointType)
-		stays := slices.ContainsFunc(has.servers, func(next server) bool { return next.address == old.address && (next.controlPlane || !forAPI) })
-		// The status of a Host follows only when its node has taken the new address. A name may stand for the old one.
-		if next, err := netip.ParseAddr(has.logins[old.host]); err == nil && next != old.address && had.logins[old.host] == old.address.String() {
-			stays = false
+		// A replaced Machine counts, because its successor can get another Host.
+		departure := func(forAPI bool) (d hosts.Departure, counts bool) {
+			d = hosts.Departure{Host: old.host, Address: old.address, MayReturn: keepsAddress(had, has, old, forAPI)}
+			isFixed := d.MayReturn && had.endpointType == hostsv1.EndpointHost // the successor needs this address
+			d.Use = hosts.AddressUse{API: forAPI && !isFixed, Services: had.onNodeAddresses}
+			return d, d.Matters() && (!d.MayReturn || slices.Contains(replaced, old.machine))
 		}
-		if stays && !slices.Contains(replaced, old.machine) || !old.address.IsValid() {
-			continue
+		whole, counts := departure(forAPI)
+		if _, isLoss := departure(forAPI && had.endpointType != hostsv1.EndpointLoadBalancer); isLoss {
+			ofClients = append(ofClients, whole)
+		} else if counts {
+			ofBalancer = append(ofBalancer, whole)
 		}
-		of := hosts.AddressUse{API: forAPI, Services: had.onNodeAddresses}
-		if !of.Any() && !isPublic(old.address) {
-			continue
-		}
-		verb := "will"
-		if stays {
-			verb = "may"
-		}
-		use := verb + " no longer lead to " + of.String()
-		byUse[use] = append(byUse[use], fmt.Sprintf("%s (Host %s)", old.address, old.host))
 	}
-	for _, use := range slices.Sorted(maps.Keys(byUse)) {
-		slices.Sort(byUse[use])
-		lost = append(lost, fmt.Sprintf("%s %s.", plan.JoinFirst(byUse[use], 50, ", "), use))
+	return hosts.DepartureLines(ofClients), hosts.DepartureLines(ofBalancer)
+}
+
+// keepsAddress reports whether the address of a server still has a node after a change, and for the API a control plane.
+func keepsAddress(had, has *assets, old server, forAPI bool) bool {
+	before, after := had.logins[old.host], has.logins[old.host]
+	onlyLoginChanges := after.isOwn && after.address != before.address
+	// The status of a Host follows only when its node has taken the new address. A name may stand for the old one.
+	if next, err := netip.ParseAddr(after.address); err == nil && next != old.address && before.address == old.address.String() && !onlyLoginChanges {
+		return false
 	}
-	return lost
+	return slices.ContainsFunc(has.servers, func(next server) bool {
+		return (next.address == old.address || next.host == old.host && onlyLoginChanges) && (next.controlPlane || !forAPI)
+	})
 }
 
 func onlyIn(list, other []string) []string {

@@ -5,11 +5,15 @@ package forecast
 import (
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/test/long"
 )
@@ -128,29 +132,58 @@ func TestAddressesOfServersThatLeave(t *testing.T) {
 }
 
 func TestEditedAddressOfAHostLeaves(t *testing.T) {
-	at := func(login string) *assets {
-		return &assets{endpointType: "Name", servers: []server{{"a", "a", netip.MustParseAddr("10.0.0.1"), true}}, logins: map[string]string{"a": login}}
+	s := createdOnHosts(t, 1, 0)
+	key := client.ObjectKey{Namespace: "default", Name: "demo"}
+	old := s.assets()[key].servers[0]
+	edit := func(part string, change func(map[string]any)) {
+		s.Store.MustModify(s.Store.Find(hosts.HostKind.GroupKind(), client.ObjectKey{Namespace: "default", Name: old.host}), part, change)
 	}
-	for login, want := range map[string]string{
-		"10.0.0.7":      "[10.0.0.1 (Host a) will no longer lead to the API; check DNS records, kubeconfigs and the firewalls of other systems.]",
-		"a.example.com": "[]",
-	} {
-		if got := fmt.Sprint(leavingServers(at("10.0.0.1"), at(login), nil)); got != want {
-			t.Errorf("%s: got %s", login, got)
+	reachedAt := func(address string) *assets {
+		edit("", set(address, "spec", "address"))
+		own := s.assets()[key]
+		own.endpointType = "Name"
+		return own
+	}
+	edit(statusSubresource, set([]any{"10.0.0.2/24", "198.51.100.2/24"}, "status", "system", "otherAddresses"))
+	node := old.address.String()
+	leaves := fmt.Sprintf("[%s (Host %s) will no longer lead to the API; check DNS records, kubeconfigs and the firewalls of other systems.]", node, old.host)
+	expect := func(from, to, want string) {
+		t.Helper()
+		if lost, _ := leavingServers(reachedAt(from), reachedAt(to), nil); fmt.Sprint(lost) != want {
+			t.Errorf("from %s to %s: got %s", from, to, lost)
 		}
 	}
+	expect(node, "10.0.0.7", leaves)
+	expect(node, "198.51.100.7", leaves)
+	expect(node, "a.example.com", "[]")
+	expect(node, "10.0.0.2", "[]")
+	expect(node, "198.51.100.2", "[]")
+	expect("198.51.100.2", node, "[]")
+	edit(statusSubresource, set([]any{map[string]any{"cause": string(hosts.CauseAddressLost)}}, "status", "findings"))
+	expect(node, "198.51.100.2", leaves)
 }
 
 func TestPrivateAddressesCountIfClientsUseThem(t *testing.T) {
 	plane, worker := server{"a", "a", netip.MustParseAddr("10.0.0.1"), true}, server{"b", "b", netip.MustParseAddr("10.0.0.2"), false}
-	for want, had := range map[string]assets{
-		"[]": {endpointType: "VirtualIP"},
-		"[10.0.0.1 (Host a) will no longer lead to the API;":                     {endpointType: "Name"},
-		"[10.0.0.1 (Host a), 10.0.0.2 (Host b) will no longer lead to Services;": {onNodeAddresses: true},
+	const will, may = `10.0.0.1 \(Host a\) will no longer lead to the API`, `10.0.0.1 \(Host a\) may no longer lead to the API`
+	for _, c := range []struct {
+		had  assets
+		has  []server
+		want string // the losses, then the warnings
+	}{
+		{assets{endpointType: "VirtualIP"}, nil, `^\[\] \[\]`},
+		{assets{endpointType: "Name"}, nil, `^\[` + will + `;.* \[\]`},
+		{assets{endpointType: "Name"}, []server{plane}, `^\[` + may + `;.* \[\]`},
+		{assets{endpointType: "Host"}, nil, `^\[` + will + `;.* \[\]`},
+		{assets{endpointType: "Host"}, []server{plane}, `^\[\] \[\]`},
+		{assets{endpointType: "LoadBalancer"}, nil, `^\[\] \[` + will},
+		{assets{endpointType: "LoadBalancer"}, []server{plane}, `^\[\] \[` + may},
+		{assets{endpointType: "LoadBalancer", onNodeAddresses: true}, []server{worker}, `^\[` + will + ` and Services;.* \[\]`},
+		{assets{onNodeAddresses: true}, nil, `^\[10.0.0.1 \(Host a\), 10.0.0.2 \(Host b\) will no longer lead to Services;`},
 	} {
-		had.servers = []server{plane, worker}
-		if got := fmt.Sprint(leavingServers(&had, &assets{}, nil)); !strings.HasPrefix(got, want) {
-			t.Errorf("got %s, want %s", got, want)
+		c.had.servers = []server{plane, worker}
+		if got := fmt.Sprint(leavingServers(&c.had, &assets{servers: c.has}, []string{"a"})); !regexp.MustCompile(c.want).MatchString(got) {
+			t.Errorf("%s: got %s, want %s", c.had.endpointType, got, c.want)
 		}
 	}
 }
