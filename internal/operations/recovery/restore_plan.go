@@ -42,6 +42,8 @@ type Plan struct {
 	groups     [][]volumetasks.Backup
 	unsaved    []string
 	successors inventory.Successors
+	// leaving names the addresses of the deleted Machines.
+	leaving []string
 }
 
 // NewPlan takes the backups from the store, because the notes of the Machines may be from an old backup of the management cluster.
@@ -57,6 +59,10 @@ func NewPlan(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, p
 	}
 	var err error
 	if p.successors, err = inventory.ForecastSuccessors(ctx, c, cluster, p.named(p.Lost, p.Workers)); err != nil && !apierrors.IsForbidden(err) {
+		return p, err
+	}
+	deleted := slices.DeleteFunc(p.named(p.Lost, p.Workers, p.Survivors), func(machine *clusterv1.Machine) bool { return machine.Name == p.Target })
+	if p.leaving, err = inventory.LeavingAddresses(ctx, c, cluster, deleted); err != nil && !apierrors.IsForbidden(err) {
 		return p, err
 	}
 	// The condition may be from a backup, or within its grace period.
@@ -174,7 +180,7 @@ func (p Plan) Consequences(now time.Time) []string {
 	if p.successors.Shortage != "" {
 		lines = append(lines, "Some new Machines will wait, because "+p.successors.Shortage+".")
 	}
-	return append(lines, p.Notes...)
+	return slices.Concat(lines, p.leaving, p.Notes)
 }
 
 func withNode(machine *clusterv1.Machine) string {

@@ -146,6 +146,36 @@ func TestPlanChecksTheHostsFirst(t *testing.T) {
 	}
 }
 
+func TestPlanNamesTheAddressesThatLeave(t *testing.T) {
+	cluster := &clusterv1.Cluster{ObjectMeta: named("prod")}
+	cluster.Spec.InfrastructureRef.Kind, cluster.Spec.InfrastructureRef.Name = hostsv1.HostClusterKind, "prod"
+	const ending = " no longer lead to the API; check DNS records, kubeconfigs and the firewalls of other systems."
+	for endpointType, want := range map[hostsv1.EndpointType]string{
+		hostsv1.EndpointName:      "[10.0.0.2 (Host b) may" + ending + " 10.0.0.1 (Host a) will" + ending + "]",
+		hostsv1.EndpointVirtualIP: "[]", hostsv1.EndpointHost: "[]",
+	} {
+		scheme := runtime.NewScheme()
+		err := errors.Join(clusterv1.AddToScheme(scheme), hostsv1.AddToScheme(scheme))
+		store, failure := apistore.New("", scheme, time.Now, nil)
+		infrastructure := &hostsv1.HostCluster{ObjectMeta: named("prod"), Spec: hostsv1.HostClusterSpec{EndpointType: endpointType}}
+		err = errors.Join(err, failure, store.Create(t.Context(), infrastructure))
+		for i, name := range []string{"a", "b", "c"} {
+			machine, host := machineWith(name), &hostsv1.Host{ObjectMeta: named(name)}
+			machine.Labels, host.Spec.Claim = map[string]string{clusterv1.MachineControlPlaneLabel: ""}, &hostsv1.HostClaim{Machine: name}
+			err = errors.Join(err, store.Create(t.Context(), machine), store.Create(t.Context(), host))
+			machine.Status.NodeRef.Name, host.Status.System.NodeAddress = name, fmt.Sprintf("10.0.0.%d/24", i+1)
+			if name == "a" {
+				host.Status.Conditions = []metav1.Condition{conditions.False(hostsv1.ReachableCondition, hostsv1.HostUnreachableReason, "")}
+			}
+			err = errors.Join(err, store.Status().Update(t.Context(), machine), store.Status().Update(t.Context(), host))
+		}
+		p, planErr := NewPlan(t.Context(), store, cluster, restore.Proposal{Lost: []string{"a"}, Survivors: []string{"b", "c"}, Target: "c"})
+		if got := fmt.Sprint(p.Consequences(time.Now())[2:]); errors.Join(err, planErr) != nil || got != want {
+			t.Errorf("%s: got %s, %v, %v", endpointType, got, err, planErr)
+		}
+	}
+}
+
 func TestRepeatedCommandContinuesWithTheVolumes(t *testing.T) {
 	cluster := &clusterv1.Cluster{}
 	follows := func(pending *restore.Volumes) bool {

@@ -123,3 +123,32 @@ func endpointProblem(need hosts.Need, all []hostsv1.Host) string {
 		"a second address in the subnet of %[1]s, route that subnet to them from the management cluster and from your clients, "+
 		"run slipway host check%[3]s %[2]s, and repeat the command", need.VirtualIP, strings.Join(outside, " "), operations.NamespaceFlag(all[0].Namespace))
 }
+
+// LeavingAddresses has the sentences of a plan about the addresses of Machines that a recovery deletes.
+func LeavingAddresses(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, deleted []*clusterv1.Machine) ([]string, error) {
+	if len(deleted) == 0 || cluster.Spec.InfrastructureRef.Kind != hostsv1.HostClusterKind {
+		return nil, nil
+	}
+	infrastructure := &hostsv1.HostCluster{}
+	all, err := List(ctx, c, cluster.Namespace)
+	if err := cmp.Or(err, c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: cluster.Spec.InfrastructureRef.Name}, infrastructure)); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	var departures []hosts.Departure
+	for _, machine := range deleted {
+		ref, endpointType := machine.Spec.InfrastructureRef, infrastructure.Spec.EndpointType
+		at := slices.IndexFunc(all, func(host hostsv1.Host) bool { return host.Spec.Claim != nil && host.Spec.Claim.Machine == ref.Name })
+		isFixed := endpointType == hostsv1.EndpointHost && machines.IsControlPlane(machine) // the successor needs this address
+		if at < 0 || ref.Kind != hostsv1.HostMachineKind || !machine.Status.NodeRef.IsDefined() || isFixed {
+			continue
+		}
+		host := &all[at]
+		departure := hosts.Departure{
+			Host: host.Name, Address: hosts.OuterAddress(host), Use: hosts.UseOf(cluster, endpointType, machine), MayReturn: !hosts.Unreachable(host),
+		}
+		if departure.Matters() {
+			departures = append(departures, departure)
+		}
+	}
+	return hosts.DepartureLines(departures), nil
+}
