@@ -20,14 +20,14 @@ import (
 // moved looks like one that is lost, and the remedies for that give up the newest data.
 func (a Advisor) withNewAddresses(cause diagnosis.Problem, steps []Suggestion) []Suggestion {
 	var ways, following []Suggestion
+	var isAnyEmpty bool
 	for _, name := range a.hostsBehind(cause, slices.ContainsFunc(steps, Suggestion.losesData)) {
 		host := a.host(cause.GetNamespace(), name)
-		isSilent := hasError(host, hostsv1.CheckConnection, hostsv1.CheckHostKey) && !hosts.HasCause(host, hostsv1.CauseJumpHostFails)
+		isAnyEmpty = isAnyEmpty || hosts.Reinstalled(host)
 		switch {
-		case host.Spec.Claim == nil || host.Spec.Claim.Phase != hostsv1.ClaimActive || len(ways) >= 2*maxOffered:
-		case isSilent:
-			ways = append(ways, advice(fmt.Sprintf("if Host %s has a new address, add that; its Node returns with its data:", name)),
-				Suggestion{Text: hosts.AddCommand(host, "NEW-ADDRESS"), Command: true})
+		case !isInUse(host) || len(ways) >= 2*maxOffered:
+		case isSilent(host):
+			ways = append(ways, newAddress(host)...)
 		case hosts.HasCause(host, hosts.CauseAddressLost):
 			ways = append(ways, advice(fmt.Sprintf("if the Node of Host %s is to have another address, name that; it returns with its data:", name)),
 				Suggestion{Text: hosts.AddCommand(host, host.Spec.Address) + " --node-address NEW-ADDRESS", Command: true})
@@ -36,12 +36,25 @@ func (a Advisor) withNewAddresses(cause diagnosis.Problem, steps []Suggestion) [
 				{Text: inventory.Command("check", host), Command: true}}
 		}
 	}
-	ways = append(ways, following...) // it may wait for the other control planes
-	at := slices.IndexFunc(steps, func(step Suggestion) bool { return step.Command && EffectOf(step.Text) != Looks })
-	if at < 0 {
-		return append(steps, ways...)
+	if len(following) > 0 && len(ways) == 0 && !isAnyEmpty { // all servers answer, and have their disks
+		steps = beforeLoss(steps)
 	}
-	return slices.Insert(steps, len(withoutIntroduction(steps[:at])), ways...)
+	return insertBefore(steps, Suggestion.changes, append(ways, following...)) // following may wait for the other control planes
+}
+
+func isInUse(host *hostsv1.Host) bool {
+	return host.Spec.Claim != nil && host.Spec.Claim.Phase == hostsv1.ClaimActive
+}
+
+func isSilent(host *hostsv1.Host) bool {
+	return hasError(host, hostsv1.CheckConnection, hostsv1.CheckHostKey) && !hosts.HasCause(host, hostsv1.CauseJumpHostFails)
+}
+
+func newAddress(host *hostsv1.Host) []Suggestion {
+	return []Suggestion{
+		advice(fmt.Sprintf("if Host %s has a new address, add that; its Node returns with its data:", host.Name)),
+		{Text: hosts.AddCommand(host, "NEW-ADDRESS"), Command: true},
+	}
 }
 
 // hostsBehind returns the Hosts whose silence can explain a cause. For a cause without a Machine, they count only before a loss of data.

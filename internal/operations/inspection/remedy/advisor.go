@@ -116,7 +116,7 @@ var advisersByOutcome = map[string]adviser{
 
 // Suggest returns the next steps for a root cause, without the steps that a guard would refuse.
 func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
-	steps, cluster := a.withNewAddresses(cause, a.suggestDirect(cause)), a.Tree.Cluster
+	steps, cluster := a.keepingDisks(cause, a.suggestDirect(cause)), a.Tree.Cluster
 	if cluster == nil || a.Tree.Infrastructure == nil || !clustertree.ThroughSSH(a.Tree.Infrastructure.Unstructured) {
 		return steps
 	}

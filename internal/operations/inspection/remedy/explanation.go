@@ -120,8 +120,8 @@ func (a Advisor) forWarning(found diagnosis.Finding) []Suggestion {
 		return nil
 	}
 	steps := a.Suggest(found.Problem)
-	if at := slices.IndexFunc(steps, Suggestion.losesData); at >= 0 && found.Condition.Type != storagev1.VolumesAvailableCondition {
-		steps = withoutIntroduction(steps[:at])
+	if found.Condition.Type != storagev1.VolumesAvailableCondition {
+		return beforeLoss(steps)
 	}
 	return steps
 }

@@ -82,7 +82,14 @@ func (a Advisor) forHostMachine(cause diagnosis.Problem) []Suggestion {
 			advice("docs/guides/firewalls.md#ports lists all ports"),
 		}
 	case hostsv1.HostLostReason:
-		return []Suggestion{advice("restore the Host, or replace the Machine:"), replace}
+		if host.UID != "" { // it was released, or installed again
+			return []Suggestion{{Text: inventory.Command("check", host), Command: true}, advice("restore the Host, or replace the Machine:"), replace}
+		}
+		return []Suggestion{
+			advice("take the Host from a management backup:"),
+			run("slipway restore FILE --key KEY-FILE --object %s%s", "host/"+name, operations.NamespaceFlag(cause.GetNamespace())),
+			advice("or replace the Machine:"), replace,
+		}
 	case infrav1.FailedReason:
 		return []Suggestion{logs, advice("a failed bootstrap is not repeated; replace the Machine:"), replace}
 	case "", "Bootstrapping", "KubeletRestarting":

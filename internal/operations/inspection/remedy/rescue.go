@@ -28,10 +28,7 @@ func (a Advisor) withRescue(machine *clusterv1.Machine, steps []Suggestion) []Su
 	isWorse := func(step Suggestion) bool {
 		return step.losesData() || repairFailed && step == repairMachine(machine.Namespace, machine.Name)
 	}
-	if at := slices.IndexFunc(steps, isWorse); at >= 0 {
-		return slices.Insert(steps, len(withoutIntroduction(steps[:at])), offers...)
-	}
-	return append(steps, offers...)
+	return insertBefore(steps, isWorse, offers)
 }
 
 // rescues puts the move first, because it also brings the application back.
