@@ -47,6 +47,7 @@ var alerting = map[diagnosis.Level][]string{
 	},
 	diagnosis.Warning: {
 		"HostMachine/a HostHealthy False ChecksFailed", "HostMachine/a BundleAvailable False BundleNotAvailable",
+		"HostMachine/a DiskSpaceAvailable False VolumeDiskFills", "HostMachine/a InstallationUnedited False Edited",
 		"KubeadmControlPlane/demo EtcdSpaceLow True EtcdFull", "KubeadmControlPlane/demo CertificatesExpiring True CertificatesExpiring",
 		"KubeadmControlPlane/demo EtcdClusterHealthy False NotHealthy",
 		"Cluster/demo EtcdSnapshotCurrent False SnapshotFailed", "Cluster/demo FieldsIgnored True FieldsIgnored",
@@ -67,6 +68,7 @@ var withoutAlert = map[string]string{
 	"HostHealthy reports a Host in use, and a spare may be off on purpose":         "Reachable Reinstalled",
 	"a class, a policy or an extension alerts through the clusters that it blocks": "Valid VariablesReady RefVersionsUpToDate Discovered Patched",
 	"it is False in each start; its controller is blocked when a repair is due":    "RemediationAllowed",
+	"it is the answer to slipway host check, and no fault":                         "OpenPorts",
 	"their Cluster reports on VolumeTasks":                                         "Succeeded PodsStopped",
 	"they show a choice of the user":                                               "Open SafeDefaults NodeKubeadmLabelsAndTaintsSet",
 }
