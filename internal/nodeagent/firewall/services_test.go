@@ -63,7 +63,7 @@ func TestIntervals(t *testing.T) {
 	}
 	got := ""
 	for _, element := range intervals(ranges, 4) {
-		got += fmt.Sprint(element.Key, element.IntervalEnd, " ")
+		got += fmt.Sprintf("%d %t ", element.Key, element.IntervalEnd)
 	}
 	if want := "[10 0 0 0] false [10 0 2 0] true [10 0 3 1] false [10 0 3 2] true [255 0 0 0] false "; got != want {
 		t.Errorf("got %s", got)

@@ -56,7 +56,7 @@ func (s *session) fence(ctx context.Context) error {
 // kubeletRuns is false only if systemd reports no process. The restart also fails for a unit that is masked, or whose program is missing.
 func (s *session) kubeletRuns(ctx context.Context) bool {
 	process, err := node.Linux{}.Exec(ctx, nil, s.program("systemctl"), "show", "--property=MainPID", "--value", "kubelet.service")
-	return err != nil || strings.TrimSpace(string(process)) != "0"
+	return err != nil || strings.TrimSpace(process) != "0"
 }
 
 // mountingPods includes readers, and Pods that the API has forgotten. It leaves other processes to checkUnused, which names them.
