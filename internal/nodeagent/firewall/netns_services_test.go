@@ -18,13 +18,15 @@ import (
 const (
 	office, stranger, peer = "192.0.2.10:0", "192.0.2.20:0", "192.0.2.2:0"
 	// forwarding has both modes of kube-proxy, the masquerading of Pods, and a firewall that accepts everything.
-	forwarding = `nft 'table ip kube-proxy { chain a { type nat hook prerouting priority dstnat; fib daddr type local th dport 30007 meta l4proto { tcp, udp } dnat to 10.244.0.5:7; }
+	forwarding = `nft 'table ip kube-proxy { chain a { type nat hook prerouting priority dstnat
+fib daddr type local th dport 30007 meta l4proto { tcp, udp } dnat to 10.244.0.5:7; }
 chain b { type nat hook postrouting priority srcnat; tcp sport 999 snat to 192.0.2.1:30007; }; }'
 nft 'table inet firewalld { chain a { type filter hook prerouting priority raw; accept; }; }'
 iptables -t nat -A PREROUTING -p tcp -m addrtype --dst-type LOCAL -m multiport --dports 5432,30008 -j DNAT --to 10.244.0.5:7`
 	database = `{"metadata": {"namespace": "shop", "name": "db"}, "spec": {"loadBalancerSourceRanges": ["192.0.2.10/32", "192.0.2.8/30", "2001:db8::10/128"],
 "healthCheckNodePort": 32000, "ports": [{"protocol": "TCP", "port": 5432, "nodePort": 30007}, {"protocol": "UDP", "port": 53, "nodePort": 30007},
-{"protocol": "SCTP", "port": 9, "nodePort": 30009}, {"protocol": "TCP", "port": 22}]}, "status": {"conditions": [{"type": "slipway.dev/Served", "status": "True"},
+{"protocol": "SCTP", "port": 9, "nodePort": 30009}, {"protocol": "TCP", "port": 22}]},
+"status": {"conditions": [{"type": "slipway.dev/Served", "status": "True"},
 {"type": "slipway.dev/HoldsPorts", "message": "5432/TCP 53/UDP 9/SCTP"}]}}`
 )
 

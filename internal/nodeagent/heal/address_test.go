@@ -144,7 +144,8 @@ func TestRecordOfInstalledFilesFollowsTheAddress(t *testing.T) {
 			h.Remove(flags)
 		}
 		h.Fail(applyAddress(h, "192.0.2.7", ""))
-		if damage, _ := installed.Inspect(h.Node); !h.OK() || strings.Contains(fmt.Sprint(damage), flags) != missing || strings.Contains(fmt.Sprint(damage), hostSettings) {
+		damage, _ := installed.Inspect(h.Node)
+		if !h.OK() || strings.Contains(fmt.Sprint(damage), flags) != missing || strings.Contains(fmt.Sprint(damage), hostSettings) {
 			t.Errorf("the damage is %v (%v)", damage, h.Err)
 		}
 		installed.Restore(h.Node, true)
