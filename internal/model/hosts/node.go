@@ -43,7 +43,7 @@ func (f *findings) checkChanges(facts Facts) {
 	if facts.NoForwarding {
 		f.fail(hostsv1.CheckNetwork, "the host does not forward the packets of Pods",
 			"run \"echo 1 > /proc/sys/net/ipv4/ip_forward\" on the host, and delete the lines that set it to 0 in /etc/sysctl.conf and "+
-				"/etc/sysctl.d; keep the files with slipway in their names")
+				"/etc/sysctl.d; keep Slipway's own files there")
 	}
 	if facts.CgroupV1 && !slices.Contains(f.ignored, hostsv1.CheckCgroupV2) {
 		f.fail(hostsv1.CheckCgroupV2, "the host now has cgroup v1, which its kubelet refuses", "boot it with systemd.unified_cgroup_hierarchy=1")

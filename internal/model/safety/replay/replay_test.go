@@ -27,7 +27,8 @@ func objectOf(t *testing.T, kind, fields string) *unstructured.Unstructured {
 
 func TestEachRequestThatDestroysIsWithdrawn(t *testing.T) {
 	// A new request must be listed here, or get Destroys. A reboot and a maintenance pause their Cluster instead.
-	const harmless = "retry snapshot-request open-until reboot registries-changed continue-without check maintenance retry-update accept-new-volume"
+	const harmless = "retry snapshot-request open-until reboot registries-changed continue-without check maintenance retry-update accept-new-volume " +
+		"allow-outage"
 	for _, key := range keys.Annotations {
 		_, name, _ := strings.Cut(key.Name, "/")
 		if key.Role == keys.Request && key.Destroys == slices.Contains(strings.Fields(harmless), name) {
