@@ -123,6 +123,10 @@ func (a *modeledAgents) work(run volumetasks.Run, result *volumetasks.Result) er
 			return errors.New("the folder is mounted")
 		}
 		delete(d.Folders, place)
+	case volumetasks.SaveOld: // its backup is not among the published ones, because no task chooses it
+		if d.isMounted(old) {
+			return errors.New("the folder is mounted")
+		}
 	case volumetasks.Publish:
 		if !slices.Contains(d.Drafts, v.Backup) {
 			return fmt.Errorf("the repository has no snapshot %q", v.Backup)

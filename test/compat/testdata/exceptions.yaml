@@ -147,7 +147,7 @@
 - reason: The warnings know the new annotations, and the checks of a topology also spare a Cluster that waits for a class with min-healthy-seconds.
   refusesNoMore: true
   broken:
-  - "policy ValidatingAdmissionPolicy/slipway-setting-warnings at 76b5824e"
+  - "policy ValidatingAdmissionPolicy/slipway-setting-warnings at dce5b118"
   - "policy ValidatingAdmissionPolicy/slipway-topology at 4ced04ac"
   - "policy ValidatingAdmissionPolicy/slipway-topology-warnings at f581d79b"
 
