@@ -52,7 +52,8 @@ func (c *Client) officialChecksum(ctx context.Context, official, download string
 	}
 	if kept, err := os.ReadFile(keep); err == nil {
 		if checksum, err := parseOfficial(string(kept), name, algorithm); err == nil {
-			return checksum, c.list(checksum, official)
+			_ = c.list(checksum, official) // a complete cache must work although it is read-only
+			return checksum, nil
 		}
 	}
 	content, err := c.readOfficial(ctx, address)
