@@ -63,7 +63,7 @@ const (
 	// resolverDropIn sorts before the user's drop-ins.
 	resolverDropIn = "/etc/kubernetes/kubelet.conf.d/00-slipway-resolver.conf"
 	// chooseResolver keeps Pods starting on a host without systemd-resolved. Some releases of kubeadm give the file of the first node to all others.
-	// The old time tells an update in place that no user has written the file.
+	// It sets the modification time to 1970, because an update in place treats files that are newer than the bootstrap as edits of the user.
 	chooseResolver = `rm -f ` + resolverDropIn + `; [ -e ` + resolvedFile + ` ] || ` +
 		`! grep -qx "resolvConf: ` + resolvedFile + `" /var/lib/kubelet/config.yaml || ` +
 		`{ { echo "apiVersion: kubelet.config.k8s.io/v1beta1"; echo "kind: KubeletConfiguration"; echo "resolvConf: /etc/resolv.conf"; } > ` + resolverDropIn +

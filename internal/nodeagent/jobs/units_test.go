@@ -5,6 +5,7 @@ package jobs
 import (
 	"archive/tar"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -62,6 +63,9 @@ func TestKubeletGetsAResolverThatExists(t *testing.T) {
 		h.must(run.Run())
 		if got := h.tree.Text(resolverDropIn); strings.HasSuffix(got, "\nresolvConf: /etc/resolv.conf\n") != c.replaced || !c.replaced && got != "" {
 			t.Errorf("%s: the drop-in has %q", name, got)
+		}
+		if file, err := os.Stat(h.tree.At(resolverDropIn)); (err == nil) != c.replaced || err == nil && file.ModTime().Unix() != 0 {
+			t.Errorf("%s: the drop-in is empty, or looks like an edit of the user: %v, %v", name, file, err)
 		}
 	}
 }
