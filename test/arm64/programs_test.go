@@ -60,13 +60,16 @@ type start struct{ as, argument, output string }
 func TestProgramsStart(t *testing.T) {
 	dir, version := unpack(t)
 	starts := map[string][]start{
-		"slipway":               {{"", "version", regexp.QuoteMeta(version) + ".*linux/arm64"}, {parts.HostAgentProgram, "", "usage: slipway-host"}},
-		parts.HostAgentProgram:  {{"", "", "usage: slipway-host"}},
-		parts.NetworkProgram:    {{"", "--version", `^v\d+\.\d+`}},
-		parts.ImageStoreProgram: {{"", "", "read specification: EOF"}},
-		parts.ResticProgram:     {{"", "version", "restic .*linux/arm64"}},
-		"coredns":               {{"", "-version", "linux/arm64"}},
-		"crictl":                {{"", "--version", `crictl version v\d`}},
+		"slipway":                 {{"", "version", regexp.QuoteMeta(version) + ".*linux/arm64"}, {parts.HostAgentProgram, "", "usage: slipway-host"}},
+		parts.HostAgentProgram:    {{"", "", "usage: slipway-host"}},
+		parts.NetworkProgram:      {{"", "--version", `^v\d+\.\d+`}},
+		parts.ImageStoreProgram:   {{"", "", "read specification: EOF"}},
+		parts.ResticProgram:       {{"", "version", "restic .*linux/arm64"}},
+		"coredns":                 {{"", "-version", "linux/arm64"}},
+		"crictl":                  {{"", "--version", `crictl version v\d`}},
+		"containerd":              {{"", "--version", `containerd/v2 v2\.`}},
+		"containerd-shim-runc-v2": {{"", "-v", `Version: +v2\.`}},
+		"ctr":                     {{"", "--version", `containerd/v2 v2\.`}},
 		parts.AddonsProgram: {
 			{"local-path-provisioner", "--help", "Local Path Provisioner"}, {"metallb-controller", "--help", "-webhook-mode"},
 			{"metallb-speaker", "--help", "-node-name"}, {"metrics-server", "--help", "--metric-resolution"},

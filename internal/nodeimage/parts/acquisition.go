@@ -134,7 +134,7 @@ func (a *Acquisition) fits(p Part, record Record) (bool, error) {
 		sum := a.client.Checksum(a.releaseFile(p, record.Version))
 		return sum == "" || sum == record.Checksum || (a.from == "" && a.Options.Checksum == ""), nil
 	}
-	if released && a.from == buildenv.FromRelease {
+	if released && a.from == buildenv.FromRelease && !a.lacksPin(p) {
 		return false, nil
 	}
 	// A formerly pinned release stays usable after the pin has moved, also without a network.

@@ -45,7 +45,7 @@ func newFakePackage(t *testing.T, architecture string) *fakePackage {
 		entry := packagedPart{Name: p.Name, Version: p.Version}
 		entry.Inputs, err = p.Inputs()
 		buildtest.Succeed(t, err)
-		name := p.Programs[0].Output
+		name := p.Programs[0].Files()[0]
 		entry.Files = map[string]string{name: add(path.Join(packagedPartsFolder, entry.folder(), name))}
 		f.manifest.Parts = append(f.manifest.Parts, entry)
 	}
@@ -104,7 +104,7 @@ func TestAddedPackageReplacesGo(t *testing.T) {
 			if err := a.Ensure(t.Context(), set); err != nil {
 				return nil, err
 			}
-			return os.ReadFile(filepath.Join(a.Dir(set), p.Programs[0].Output))
+			return os.ReadFile(filepath.Join(a.Dir(set), p.Programs[0].Files()[0]))
 		}
 		_, err = obtain(all[0])
 		buildtest.ExpectError(t, err, "slipway image add-package slipway_VERSION_"+otherArchitecture+".deb")
@@ -114,7 +114,7 @@ func TestAddedPackageReplacesGo(t *testing.T) {
 			t.Errorf("%s: NeedsPackage changed from %v to %v", form, before, after)
 		}
 		for _, p := range all {
-			want := f.files[path.Join(packagedPartsFolder, packagedPart{Name: p.Name, Version: p.Version}.folder(), p.Programs[0].Output)]
+			want := f.files[path.Join(packagedPartsFolder, packagedPart{Name: p.Name, Version: p.Version}.folder(), p.Programs[0].Files()[0])]
 			if got, err := obtain(p); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s: %s is %q, %v", form, p, got, err)
 			}

@@ -103,6 +103,9 @@ func (a *Acquisition) origins(p Part) []string {
 	if !a.canCompile(p) {
 		return []string{fromRelease}
 	}
+	if a.from == buildenv.FromRelease && a.lacksPin(p) {
+		return originOrder("", packaged, released)
+	}
 	return originOrder(a.from, packaged, released)
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -386,5 +387,31 @@ func TestCachedReleaseWithADefectStaysWithoutANetwork(t *testing.T) {
 	buildtest.Succeed(t, Install(stage, a.Dir(set), set, "runc", Record{Version: "v1.5.3", Origin: fromRelease, Files: []string{"runc"}}))
 	if err := a.Ensure(t.Context(), set); err != nil || !strings.Contains(notice, "runc v1.5.3 stays in use, although it lacks") {
 		t.Errorf("got %v, with the notice %q", err, notice)
+	}
+}
+
+// A mirror cannot vouch for a release without a pin, and its earlier one has a defect.
+func TestPackageReplacesAReleaseWithoutAPin(t *testing.T) {
+	buildtest.NoGo(t)
+	t.Setenv(buildenv.FromEnvironment, "")
+	buildtest.StartMirror(t, map[releases.File]map[string]string{
+		releases.Release(releases.ContainerdRuntime, "v2.4.2", runtime.GOARCH): archivedIn("bin/", ContainerdPrograms...),
+	})
+	all, err := packagedParts("..", runtime.GOARCH)
+	buildtest.Succeed(t, err)
+	at := slices.IndexFunc(all, func(p Part) bool { return p.Name == "containerd" })
+	if at < 0 {
+		t.Fatal("packages lack containerd; if its version has a pin now, remove this test")
+	}
+	entry := packagedPart{Name: "containerd", Version: all[at].Version, Files: map[string]string{"containerd": fmt.Sprintf("%x", sha256.Sum256([]byte("fixed")))}}
+	dir := buildtest.WriteTree(t, map[string]string{entry.folder() + "/containerd": "fixed"})
+	for _, from := range []string{"", buildenv.FromRelease} {
+		set, notice := Set{Name: "runtime", Parts: all[at : at+1]}, ""
+		a := newTestAcquisition(t, buildenv.Options{CacheDir: t.TempDir(), From: from, Notice: func(text string) { notice += text }})
+		a.packaged = packagedFolder{dir: dir, parts: []packagedPart{entry}}
+		buildtest.Succeed(t, a.Ensure(t.Context(), set))
+		if record, err := a.Record(set, "containerd"); err != nil || record.Origin != fromPackage || notice != "" {
+			t.Errorf("from %q: %+v, %v, notice %q", from, record, err, notice)
+		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 )
 
@@ -27,6 +27,20 @@ type defect struct{ fixedIn, effect string }
 
 func (p Part) hasDefect(version string) bool {
 	return p.defect.fixedIn != "" && version != p.Version && catalog.CompareVersions(version, p.defect.fixedIn) < 0
+}
+
+// lacksPin reports whether only releases with a defect have a known checksum. A mirror alone cannot provide such a part, so packages
+// contain it, and it may be compiled although the user has asked for releases.
+func (a *Acquisition) lacksPin(p Part) bool {
+	return p.defect.fixedIn != "" && a.client.Checksum(a.releaseFile(p, p.Version)) == "" &&
+		!slices.ContainsFunc(a.client.Versions(p.project, a.Architecture), func(known string) bool { return catalog.IsLaterPatch(p.Version, known) })
+}
+
+// needsNoRelease reports whether a part can be had without a download or a C compiler.
+func (a *Acquisition) needsNoRelease(p Part) bool {
+	_, packaged := a.packaged.find(a, p)
+	_, noGo := gobuild.FindGo()
+	return (a.from == "" || a.lacksPin(p)) && (packaged || noGo == nil && !p.containsC())
 }
 
 // releaseFile returns the release file of a part.
@@ -83,7 +97,7 @@ func (a *Acquisition) releasedVersions(p Part) []string {
 // chooseInMirror selects the best release of a part that the mirror has, because it may have been filled for an earlier version of slipway.
 func (a *Acquisition) chooseInMirror(ctx context.Context, p Part) {
 	wanted, released := a.official(p)
-	if !released || a.client.Mirror == "" || a.from == buildenv.FromSource && a.canCompile(p) {
+	if !released || a.client.Mirror == "" || a.origins(p)[0] != fromRelease {
 		return
 	}
 	former := p
@@ -97,6 +111,9 @@ func (a *Acquisition) chooseInMirror(ctx context.Context, p Part) {
 			}
 			*list = append(*list, officialRelease{version, a.releaseFile(variant, version)})
 		}
+	}
+	if a.needsNoRelease(p) {
+		defective = nil
 	}
 	candidates = append(candidates, defective...)
 	if len(candidates) == 1 {

@@ -190,7 +190,7 @@ func BuildPackaged(ctx context.Context, o buildenv.Options, of Package, root str
 	return filetree.ReplaceDir(building, target)
 }
 
-// packagedParts returns the parts without official releases, for all Kubernetes versions of a checkout.
+// packagedParts returns the parts without a pinned release, for all Kubernetes versions of a checkout.
 // Versions that several minors use are listed once.
 func packagedParts(source, arch string) ([]Part, error) {
 	kubernetes, err := catalog.ReleasesIn(source)
@@ -203,6 +203,14 @@ func packagedParts(source, arch string) ([]Part, error) {
 		return nil, err
 	}
 	parts = append(parts, crictl, ResticSet(source).Parts[0])
+	version, err := catalog.RequiredVersion(os.DirFS(source), "runtime/go.mod", catalog.ContainerdModule)
+	if err != nil {
+		return nil, err
+	}
+	withPinsAlone := &Acquisition{Architecture: arch, client: &releases.Client{}}
+	if containerd := containerdPart(source, version); withPinsAlone.lacksPin(containerd) {
+		parts = append(parts, containerd)
+	}
 	known := map[string]bool{}
 	for _, r := range kubernetes {
 		for _, p := range []Part{etcdPart(r), coreDNSPart(r)} {

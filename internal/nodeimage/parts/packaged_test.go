@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Packages contain the programs without official releases.
+// Packages contain the programs without pinned releases.
 func TestPackagedParts(t *testing.T) {
 	parts, err := packagedParts("..", "arm64")
 	if err != nil {

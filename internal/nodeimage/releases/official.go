@@ -44,15 +44,11 @@ func (c *Client) officialChecksum(ctx context.Context, official, download string
 		return "", fmt.Errorf("no checksum is pinned for this version; %s", advice)
 	}
 	keep, name := download+"."+algorithm, path.Base(official)
-	if c.Mirror != "" {
-		advice += "; the machine that filled the mirror has that line in downloads/" + listName + " of its cache"
-	}
 	if strings.HasPrefix(name, "kubernetes-") {
 		advice = "pass the official checksum with --checksum sha512:HEX"
 	}
 	if kept, err := os.ReadFile(keep); err == nil {
 		if checksum, err := parseOfficial(string(kept), name, algorithm); err == nil {
-			_ = c.list(checksum, official) // a complete cache must work although it is read-only
 			return checksum, nil
 		}
 	}
@@ -64,26 +60,7 @@ func (c *Client) officialChecksum(ctx context.Context, official, download string
 	if err != nil {
 		return "", fmt.Errorf("read the official checksum at %s: %w", address, err)
 	}
-	return checksum, errors.Join(c.list(checksum, official), keepText(keep, content))
-}
-
-// listName is the file in Dir that lists the checksums from official hosts, for machines that reach only a copy of Dir.
-const listName = "checksums.txt"
-
-func (c *Client) list(checksum, official string) error {
-	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
-		return fmt.Errorf("create a folder for downloads: %w", err)
-	}
-	name, line := filepath.Join(c.Dir, listName), checksum+" "+official+"\n"
-	if listed, _ := os.ReadFile(name); strings.Contains(string(listed), line) {
-		return nil
-	}
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return fmt.Errorf("keep the checksum: %w", err)
-	}
-	_, err = file.WriteString(line)
-	return errors.Join(err, file.Close())
+	return checksum, keepText(keep, content)
 }
 
 func (c *Client) readOfficial(ctx context.Context, address string) (string, error) {

@@ -75,11 +75,6 @@ func TestOfficialChecksumNeverComesFromTheMirror(t *testing.T) {
 		t.Errorf("got requests %q, want %q", official.requests, want)
 	}
 
-	t.Setenv(releases.ChecksumsEnvironment, filepath.Join(client.Dir, "checksums.txt"))
-	if elsewhere, err := releases.FromEnvironment(t.TempDir()); err != nil || elsewhere.Checksum(f) != "sha512:"+sha512Of(t, s.mirror.Path(f)) {
-		t.Errorf("the list beside the downloads lacks the checksum: %v", err)
-	}
-
 	// Without the official host, the checksum that was read before is still known, but another is not.
 	s.handler.SetFaults(mirrortest.Faults{Only: ".sha512", Status: 403})
 	if _, err := client.Fetch(t.Context(), f); err != nil {
