@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/kubeapi"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+	"github.com/slipway-project/slipway/internal/nodeagent/update"
 )
 
 const (
@@ -78,6 +78,7 @@ func (h heal) readdress(request protocol.Address) {
 }
 
 func (h heal) rewrite(request protocol.Address) {
+	update.Unprepare(h.Node)
 	former := slices.DeleteFunc(h.Lines(formerFile), func(address string) bool { return address == request.Node.String() })
 	h.replaceAddress(hostSettings, former, request.Node)
 	pki := "/etc/kubernetes/pki"
@@ -103,20 +104,16 @@ func (h heal) rewrite(request protocol.Address) {
 }
 
 func (h heal) replaceAddress(path string, former []string, address netip.Addr) {
-	change := func(text string) string {
-		var changed strings.Builder
-		for line := range strings.Lines(text) {
-			changed.WriteString(hostWord.ReplaceAllStringFunc(line, func(word string) string {
-				if slices.Contains(former, word) && !identityFlag.MatchString(line) {
-					return address.String()
-				}
-				return word
-			}))
-		}
-		return changed.String()
+	var changed strings.Builder
+	for line := range strings.Lines(h.Tree.Text(h.Tree.Resolve(path))) {
+		changed.WriteString(hostWord.ReplaceAllStringFunc(line, func(word string) string {
+			if slices.Contains(former, word) && !identityFlag.MatchString(line) {
+				return address.String()
+			}
+			return word
+		}))
 	}
-	installed.Edit(h.Node, path, change, h.replaceContent)
-	h.replaceContent(path, change(h.Tree.Text(h.Tree.Resolve(path))))
+	h.replaceContent(path, changed.String())
 }
 
 // replaceContent is atomic, and keeps the attributes of the file.
@@ -175,6 +172,7 @@ func (h heal) awaitReturn(request protocol.Address) {
 			if hasMember {
 				h.Do(func() error { return redirectPeers(request.Node, nil) })
 			}
+			update.Unprepare(h.Node) // until now, the controllers have known only the former address
 			h.Remove(protocol.AddressFolder)
 			return
 		case h.Now().After(deadline):

@@ -19,7 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
@@ -133,23 +132,14 @@ func TestNewAddressInFilesAndCertificates(t *testing.T) {
 	}
 }
 
-func TestRecordOfInstalledFilesFollowsTheAddress(t *testing.T) {
-	const flags = "/etc/default/kubelet"
-	for _, missing := range []bool{false, true} {
+func TestPreparedUpdateDoesNotBringTheAddressBack(t *testing.T) {
+	const state = protocol.UpdateFolder + "/state"
+	for before, want := range map[string]string{"Prepared": "", "Succeeded": "Succeeded"} {
 		h := newControlPlane(t, newAuthority(t), "a", "192.0.2.1", "a=https://192.0.2.1:2380")
-		installed.Note(h.Node, flags, hostSettings)
-		installed.Complete(h.Node)
-		installed.Settle(h.Node)
-		if missing {
-			h.Remove(flags)
+		h.Store(state, before)
+		if err := applyAddress(h, "192.0.2.7", ""); err != nil || h.Get(state) != want {
+			t.Errorf("an update that was %s is %q: %v", before, h.Get(state), err)
 		}
-		h.Fail(applyAddress(h, "192.0.2.7", ""))
-		damage, _ := installed.Inspect(h.Node)
-		if !h.OK() || strings.Contains(fmt.Sprint(damage), flags) != missing || strings.Contains(fmt.Sprint(damage), hostSettings) {
-			t.Errorf("the damage is %v (%v)", damage, h.Err)
-		}
-		installed.Restore(h.Node, true)
-		expectAddress(t, h, "192.0.2.7", nil)
 	}
 }
 

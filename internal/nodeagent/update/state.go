@@ -92,6 +92,13 @@ func Runs(n *node.Node) bool {
 	return state == running || state == rollingBack
 }
 
+// Unprepare makes the controllers prepare an attempt again that has not begun, because the node has changed since they rendered its files.
+func Unprepare(n *node.Node) {
+	if n.Get(stateFile) == prepared {
+		n.Remove(stateFile)
+	}
+}
+
 func (u *update) loadWork() {
 	if u.Has(workFile) {
 		u.Fail(json.Unmarshal([]byte(u.Get(workFile)), &u.Work))
