@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 const (
@@ -97,6 +98,17 @@ func (o outlook) blocking() []drains.Obstacle {
 	})
 }
 
+// awaitsStoppedPod reports whether an obstacle may only seem to be gone: a VolumeTask has stopped a Pod, or its successor is not placed yet.
+func (o outlook) awaitsStoppedPod() bool {
+	isHold := func(pod corev1.Pod) bool {
+		return pod.Labels[volumetasks.HoldLabel] != "" && pod.Status.Phase != corev1.PodFailed && pod.Status.Phase != corev1.PodSucceeded
+	}
+	returns := func(pod corev1.Pod) bool {
+		return pod.Spec.NodeName == "" && o.played.Pinned(&pod) && o.Now.Sub(pod.CreationTimestamp.Time) < budgetPatience
+	}
+	return slices.ContainsFunc(o.Drain.Value.Pods, isHold) || slices.ContainsFunc(o.played.Around.Pods, returns)
+}
+
 func isOfOperator(obstacle drains.Obstacle) bool {
 	return obstacle.Kind == drains.AwaitsCordon || obstacle.Kind == drains.AwaitsDrain
 }
@@ -155,6 +167,8 @@ func followBlock(s state) *plan.Decision {
 	wouldRepeat := slices.ContainsFunc(blocking, func(obstacle drains.Obstacle) bool { return o.begun && obstacle.Unscheduled || isOfOperator(obstacle) })
 	switch {
 	case pauses:
+	case len(blocking) == 0 && s.blocked && !o.consent && o.awaitsStoppedPod():
+		return new(recheckStep(s, s.drain, plan.Block(drains.BlockedReason, detail)))
 	case len(blocking) == 0:
 		return unblock(s, o.consent)
 	case wouldRepeat && !s.blocked:

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
 // updateDrain is an upgrade in place of Node a, with the Pods other, web-0 and web-1, and a budget that needs one Pod of web.
@@ -119,7 +120,10 @@ func TestEndlessDrainStopsNoPod(t *testing.T) {
 		"one that starts": {func(u *updateDrain) { u.Drain.Value.Around.Joining = true }, "Waiting"},
 		"no budget":       {func(u *updateDrain) { u.Drain.Value.Budgets = nil }, "cordon, evict other, evict web-0, evict web-1, Acting"},
 		"a timeout":       {func(u *updateDrain) { u.Machine.Spec.Deletion.NodeDrainTimeoutSeconds = new(int32(1)) }, begins},
-		"no drain":        {func(u *updateDrain) { u.Machine.Annotations[clusterv1.ExcludeNodeDrainingAnnotation] = "" }, "HandingOver"},
+		"a backup has stopped the Pods": {func(u *updateDrain) {
+			u.Drain.Value.Pods = []corev1.Pod{u.Drain.Value.Pods[0], newPod("kube-system", "hold", map[string]string{volumetasks.HoldLabel: "task"})}
+		}, "Blocked"},
+		"no drain": {func(u *updateDrain) { u.Machine.Annotations[clusterv1.ExcludeNodeDrainingAnnotation] = "" }, "HandingOver"},
 		"a Pod is skipped": {func(u *updateDrain) {
 			u.Drain.Value.Pods[2].Labels = map[string]string{"app": "web", clusterv1.PodDrainLabel: "skip"}
 		}, begins},

@@ -109,6 +109,12 @@ func (s *state) openingNode() string {
 	return ""
 }
 
+// leavesService is false while a drain is blocked. That has neither a cordon nor a deadline.
+func leavesService(machine *clusterv1.Machine) bool {
+	update, care := inplace.RecordOf(machine), hostcare.RecordOf(machine)
+	return update.OutOfService() && (!update.Blocked || update.Damaged) || care.Holds() && !care.Blocked
+}
+
 // unfit continues a sentence about a Machine; empty if it fits. It leaves out constraints of spread, and the affinities of other Pods.
 func (s *state) unfit(machine *clusterv1.Machine) string {
 	node := named(s.live.Nodes, machine.Status.NodeRef.Name)
@@ -125,7 +131,7 @@ func (s *state) unfit(machine *clusterv1.Machine) string {
 		return "is of another provider"
 	case hostOf(node) != s.placeOf(machine).Host || s.rival(s.placeOf(machine)) != "":
 		return "has a changed or shared label " + corev1.LabelHostname
-	case node.Spec.Unschedulable || inplace.RecordOf(machine).OutOfService() || hostcare.RecordOf(machine).Holds():
+	case node.Spec.Unschedulable || leavesService(machine):
 		return "is cordoned"
 	}
 	// An absent Pod probably tolerates the taints of the source.

@@ -75,11 +75,17 @@ func (s *state) awaitHostCare(machine string) *plan.Decision {
 	return new(s.wait("the host of Machine %s reboots, or is in maintenance", machine).AsPlanned())
 }
 
-// freezeWithoutKubelet changes a consistency that needs the kubelet. Pods that a backup stopped could not start again.
+// sourceIsExcluded is true for a Node that takes no new Pods, because it has lost its network.
+func (s *state) sourceIsExcluded() bool {
+	node := named(s.live.Nodes, s.record.Source.Node)
+	return node != nil && slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool { return taint.Key == corev1.TaintNodeNetworkUnavailable })
+}
+
+// freezeWithoutKubelet changes a consistency that needs the kubelet or the scheduler. Pods that a backup stopped could not start again.
 func (s *state) freezeWithoutKubelet() {
 	_, noContainer := s.lastPass()
 	stops := s.record.Consistency == storagev1.ConsistencyStop && s.record.FreezeProblem == ""
-	if !s.sourceIsReady() && (stops || noContainer != "") {
+	if !s.sourceIsReady() && (stops || noContainer != "") || stops && s.sourceIsExcluded() && len(s.users) > 0 {
 		s.freezeInstead()
 	}
 }
@@ -97,7 +103,7 @@ func (s *state) tryOtherConsistency() *plan.Decision {
 	case s.record.Consistency == storagev1.ConsistencyCommands && !s.sourceIsReady() && (failed || noContainer != ""):
 		s.freezeInstead()
 		return s.advance(volumetasks.Finishing)
-	case s.record.InsteadOf == storagev1.ConsistencyStop && failed:
+	case s.record.InsteadOf == storagev1.ConsistencyStop && failed && (!s.sourceIsReady() || !s.sourceIsExcluded()):
 		s.record.Consistency, s.record.InsteadOf, s.record.FreezeProblem = storagev1.ConsistencyStop, "", s.Job.Err
 		return s.advance(volumetasks.Copying)
 	}

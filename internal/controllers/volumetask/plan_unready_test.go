@@ -221,3 +221,22 @@ func TestBlockedUpdateHoldsNoTask(t *testing.T) {
 		expectPlan(t, s, want)
 	}
 }
+
+func TestBlockedUpdateLeavesATarget(t *testing.T) {
+	for blocked, want := range map[bool]string{false: "", true: "b"} {
+		s := snapshotWith(t)
+		update := inplace.Record{ID: "id", Change: "change", Step: inplace.Draining, Since: s.Now, Blocked: blocked}
+		s.Machines[1].Annotations = map[string]string{inplace.RecordAnnotation: records.Encode(update)}
+		if targets, _ := newState(s).targets(); strings.Join(targets, " ") != want {
+			t.Errorf("blocked: %t; the targets are %q", blocked, targets)
+		}
+	}
+}
+
+func TestBackupFreezesOnANodeWithoutANetwork(t *testing.T) {
+	s := snapshotWith(t, "Move}}", stopBackup)
+	s.Task.Finalizers = []string{storagev1.VolumeTaskFinalizer}
+	s.Workload.Value.Nodes[0].Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeNetworkUnavailable, Effect: corev1.TaintEffectNoSchedule}}
+	runJob(t, &s, volumetasks.Prepare, "")
+	expectPlan(t, s, `\"consistency\":\"Freeze\",\"insteadOf\":\"Stop\"`)
+}

@@ -123,7 +123,7 @@ func (s *state) summary() string {
 		storagev1.Prune:   "Applied the retention to " + s.spec.Claim,
 	}[s.spec.Action]
 	if r.InsteadOf != "" {
-		text += fmt.Sprintf(" instead of %s, because Node %s was not ready", r.InsteadOf, r.Source.Node)
+		text += fmt.Sprintf(" instead of %s, because Node %s was not ready for new Pods", r.InsteadOf, r.Source.Node)
 	}
 	if len(r.Figures) > 0 {
 		text += ": " + strings.Join(r.Figures, ", ")

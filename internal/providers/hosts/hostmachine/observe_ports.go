@@ -116,7 +116,7 @@ func readPeers(ctx context.Context, reader engine.Reader, s Snapshot) (peers []p
 		}
 		// A Node that has stopped reporting may have lost its address, or the network.
 		isSilent := machine.Status.NodeRef.IsDefined() && conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionUnknown)
-		if hosts.Holds(sibling, host) && !isUnreachable(host) && reportsAddress(host) && !isSilent {
+		if hosts.Holds(sibling, host) && !isUnreachable(host) && hosts.NodeAddress(host.Status.System).IsValid() && !isSilent {
 			side := sideOf(s.Cluster, host, machines.IsControlPlane(machine))
 			side.Etcd = conditions.Find(machine.Status.Conditions, controlplanev1.EtcdMemberHealthyCondition) != nil
 			peers = append(peers, peer{side, host})
