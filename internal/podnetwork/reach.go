@@ -77,7 +77,7 @@ func (j *reachJudge) judge(in reachInput) (v reachVerdict) {
 	witnesses := witnessesOf(in)
 	// A node that has served must never turn NotReady here, because health checks would replace its Machine.
 	j.joined = j.joined || in.configured || in.self.Ready || in.self.Reach.ours()
-	if !j.joined && len(witnesses) > 0 {
+	if !j.joined && len(witnesses) > 0 && !isFirst(in) {
 		missing := silence(witnesses)
 		if anyAnswers(witnesses) {
 			missing = in.awaitAPI()
@@ -123,6 +123,11 @@ func (j *reachJudge) judgeLoss(in reachInput, message string) (v reachVerdict) {
 		v.outage = message
 	}
 	return v
+}
+
+// isFirst is true for the oldest Node, which joins no running cluster. Workers can be Ready before it, because its kube-proxy starts late.
+func isFirst(in reachInput) bool {
+	return !slices.ContainsFunc(in.nodes, func(n node) bool { return n.Name != in.self.Name && !n.Created.After(in.self.Created) })
 }
 
 // witnessesOf returns the contacts whose silence means something: their Nodes are Ready, and their agents answer probes.

@@ -51,6 +51,17 @@ func TestNewNodeWaitsForProof(t *testing.T) {
 	}
 }
 
+func TestFirstNodeDoesNotWaitForItsWorkers(t *testing.T) {
+	for secondsLater, held := range map[int64]bool{-1: true, 0: true, 1: false} {
+		in := peersOf("alone+")
+		in.awaitAPI = func() string { return "no kube-proxy yet" }
+		in.self.Created, in.nodes[0].Created = time.Unix(1000, 0), time.Unix(1000+secondsLater, 0)
+		if v := new(reachJudge).judge(in); v.held != held {
+			t.Errorf("beside a Node that is %d s younger: got %+v", secondsLater, v)
+		}
+	}
+}
+
 func TestNodeThatHasServedIsNeverHeld(t *testing.T) {
 	for name, change := range map[string]func(*reachInput){
 		"after a reboot":           func(in *reachInput) { in.configured = true },
