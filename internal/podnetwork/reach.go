@@ -23,6 +23,8 @@ const (
 	excludedAfter = lostAfter + resyncInterval + 5*time.Second
 	// reportedAfter outlasts the time for which a Node that is down stays Ready.
 	reportedAfter = 90 * time.Second
+	// creationTime is the age of the oldest Node up to which a new one belongs to the creation of its cluster.
+	creationTime = time.Minute
 )
 
 // reachReport is the condition NetworkUnavailable; zero if the Node has none.
@@ -77,10 +79,13 @@ func (j *reachJudge) judge(in reachInput) (v reachVerdict) {
 	witnesses := witnessesOf(in)
 	// A node that has served must never turn NotReady here, because health checks would replace its Machine.
 	j.joined = j.joined || in.configured || in.self.Ready || in.self.Reach.ours()
-	if !j.joined && len(witnesses) > 0 && !isFirst(in) {
+	if !j.joined && len(witnesses) > 0 {
 		missing := silence(witnesses)
 		if anyAnswers(witnesses) {
-			missing = in.awaitAPI()
+			missing = ""
+			if joinsRunningCluster(in) {
+				missing = in.awaitAPI()
+			}
 		}
 		if missing != "" {
 			return reachVerdict{held: true, outage: missing}
@@ -125,9 +130,10 @@ func (j *reachJudge) judgeLoss(in reachInput, message string) (v reachVerdict) {
 	return v
 }
 
-// isFirst is true for the oldest Node, which joins no running cluster. Workers can be Ready before it, because its kube-proxy starts late.
-func isFirst(in reachInput) bool {
-	return !slices.ContainsFunc(in.nodes, func(n node) bool { return n.Name != in.self.Name && !n.Created.After(in.self.Created) })
+// joinsRunningCluster is false for the nodes of a creation. They do not wait for kube-proxy, which requests no processor time, and can take
+// ten seconds on a busy node. Their agents have reached the API too, because they know the Nodes.
+func joinsRunningCluster(in reachInput) bool {
+	return slices.ContainsFunc(in.nodes, func(n node) bool { return in.self.Created.Sub(n.Created) > creationTime })
 }
 
 // witnessesOf returns the contacts whose silence means something: their Nodes are Ready, and their agents answer probes.

@@ -14,7 +14,7 @@ import (
 
 // peersOf has a word for each peer. A word that ends with + answers.
 func peersOf(words string) (in reachInput) {
-	in.self, in.probes, in.awaitAPI = node{Name: "self"}, true, func() string { return "" }
+	in.self, in.probes, in.awaitAPI = node{Name: "self", Created: time.Unix(1000, 0)}, true, func() string { return "" }
 	for i, word := range strings.Fields(words) {
 		kind, answers := strings.CutSuffix(word, "+")
 		n := map[string]node{
@@ -51,13 +51,16 @@ func TestNewNodeWaitsForProof(t *testing.T) {
 	}
 }
 
-func TestFirstNodeDoesNotWaitForItsWorkers(t *testing.T) {
-	for secondsLater, held := range map[int64]bool{-1: true, 0: true, 1: false} {
-		in := peersOf("alone+")
-		in.awaitAPI = func() string { return "no kube-proxy yet" }
-		in.self.Created, in.nodes[0].Created = time.Unix(1000, 0), time.Unix(1000+secondsLater, 0)
-		if v := new(reachJudge).judge(in); v.held != held {
-			t.Errorf("beside a Node that is %d s younger: got %+v", secondsLater, v)
+func TestCreationWaitsForAPeerButNotForKubeProxy(t *testing.T) {
+	for _, c := range []struct {
+		peer  string
+		older time.Duration
+		held  bool
+	}{{"alone+", -10 * time.Second, false}, {"alone+", 20 * time.Second, false}, {"alone", 20 * time.Second, true}, {"alone+", 2 * time.Minute, true}} {
+		in := peersOf(c.peer)
+		in.awaitAPI, in.nodes[0].Created = func() string { return "no kube-proxy yet" }, in.self.Created.Add(-c.older)
+		if v := new(reachJudge).judge(in); v.held != c.held {
+			t.Errorf("%+v: got %+v", c, v)
 		}
 	}
 }
