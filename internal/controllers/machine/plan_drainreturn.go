@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines/drains"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -104,7 +105,7 @@ func (o outlook) awaitsStoppedPod() bool {
 		return pod.Labels[volumetasks.HoldLabel] != "" && pod.Status.Phase != corev1.PodFailed && pod.Status.Phase != corev1.PodSucceeded
 	}
 	returns := func(pod corev1.Pod) bool {
-		return pod.Spec.NodeName == "" && o.played.Pinned(&pod) && o.Now.Sub(pod.CreationTimestamp.Time) < budgetPatience
+		return pod.Spec.NodeName == "" && o.played.Pinned(&pod) && o.Now.Sub(lifecycle.Created(&pod).Time) < budgetPatience
 	}
 	return slices.ContainsFunc(o.Drain.Value.Pods, isHold) || slices.ContainsFunc(o.played.Around.Pods, returns)
 }
