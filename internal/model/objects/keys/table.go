@@ -143,8 +143,11 @@ var Annotations = []Key{
 	{Name: "slipway.dev/spread-attempts", On: "object of an add-on", Role: Record, Type: text},
 }
 
-// Labels are all that Slipway sets.
+// Labels are all that Slipway reads or sets.
 var Labels = []Key{
+	{Name: "slipway.dev/node-files", On: "Secret", Role: Setting, Type: exactBoolean},
+
+	{Name: "slipway.dev/file-copy", On: "Secret", Role: Record, Type: text},
 	{Name: "slipway.dev/fleet", On: "Cluster, Namespace", Role: Record, Type: text},
 	{Name: "slipway.dev/kept-by", On: "ConfigMap", Role: Record, Type: text},
 	{Name: "slipway.dev/log-request", On: "ConfigMap, Secret", Role: Record, Type: text},

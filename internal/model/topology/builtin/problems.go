@@ -37,6 +37,9 @@ type Situation struct {
 	Port int32
 	// HasOwnFiles is true if a user has added files, commands or volumes to the class or the control plane.
 	HasOwnFiles bool
+	// SecretContent returns the value of a key of a Secret that a file names; nil if it is unknown. The function may be nil too.
+	// No part of the value may appear in a Problem.
+	SecretContent func(name, key string) []byte
 }
 
 // Problems checks the variables of a Cluster with a built-in class. Those of MemoryV1 reach no program, so any value works there.
