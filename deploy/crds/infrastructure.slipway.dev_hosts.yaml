@@ -37,6 +37,11 @@ spec:
       jsonPath: .spec.failureDomain
       name: Failure domain
       type: string
+    - description: Whether Clusters may write files
+      jsonPath: .spec.allowFiles
+      name: Files
+      priority: 10
+      type: boolean
     - description: Number of processors
       jsonPath: .status.system.cpus
       name: CPUs
@@ -89,6 +94,11 @@ spec:
                 x-kubernetes-validations:
                 - message: write an IP address or a DNS name, without user and port
                   rule: isIP(self) || self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9.])?$')
+              allowFiles:
+                description: |-
+                  allowFiles lets Clusters of the built-in classes write files, set sysctls and load kernel modules on the host. That makes everyone
+                  who may edit such a Cluster root on it. Setting it back to false removes nothing from the host.
+                type: boolean
               claim:
                 description: claim names the machine that uses the host. The controllers
                   and "slipway host release" write it.

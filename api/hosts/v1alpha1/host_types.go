@@ -18,6 +18,7 @@ import (
 // +kubebuilder:printcolumn:name="State",type="string",JSONPath=".status.state",description="Whether the host can be used"
 // +kubebuilder:printcolumn:name="Machine",type="string",JSONPath=".spec.claim.machine",description="HostMachine that uses the host"
 // +kubebuilder:printcolumn:name="Failure domain",type="string",JSONPath=".spec.failureDomain",description="Failure domain of the host"
+// +kubebuilder:printcolumn:name="Files",type="boolean",JSONPath=".spec.allowFiles",description="Whether Clusters may write files",priority=10
 // +kubebuilder:printcolumn:name="CPUs",type="integer",JSONPath=".status.system.cpus",description="Number of processors",priority=10
 // +kubebuilder:printcolumn:name="Memory",type="string",JSONPath=".status.system.memory",description="Size of the memory",priority=10
 // +kubebuilder:printcolumn:name="System",type="string",JSONPath=".status.system.operatingSystem",description="Distribution",priority=10
@@ -91,6 +92,11 @@ type HostSpec struct {
 	// +kubebuilder:validation:MaxItems=32
 	// +kubebuilder:validation:items:Enum=CgroupV2;Clock;Disk;Firewall;Identity;Kernel;Routes;Size
 	IgnoreChecks []Check `json:"ignoreChecks,omitempty"`
+
+	// allowFiles lets Clusters of the built-in classes write files, set sysctls and load kernel modules on the host. That makes everyone
+	// who may edit such a Cluster root on it. Setting it back to false removes nothing from the host.
+	// +optional
+	AllowFiles bool `json:"allowFiles,omitempty"`
 
 	// claim names the machine that uses the host. The controllers and "slipway host release" write it.
 	// +optional

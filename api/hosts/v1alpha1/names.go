@@ -123,6 +123,9 @@ const (
 	// NoHostFitsReason: no free Host meets the machine's requirements; the message has the causes.
 	NoHostFitsReason = "NoHostFits"
 
+	// FilesNotAllowedReason: a machine would get files from the variables of a built-in class, and its Host lacks spec.allowFiles.
+	FilesNotAllowedReason = "FilesNotAllowed"
+
 	// HostLostReason: the machine's Host was removed, released or installed again.
 	HostLostReason = "HostLost"
 
