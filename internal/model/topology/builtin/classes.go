@@ -82,6 +82,8 @@ func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
 	utilruntime.Must(template.Must(template.New("").Delims("<<", ">>").Parse(source)).Execute(&text, map[string]any{
 		"name": name, "prefix": prefix, "hosts": latest == Hosts, "containers": latest == Containers, "memory": latest == Memory,
 		"machineLabel": machineLabel.String(), "components": []string{"apiServer", "controllerManager", "scheduler"},
+		"controlPlaneFolder": ControlPlaneFolder, "patchesFolder": PatchesFolder, "kubeletPatchFile": KubeletPatchFile,
+		"sysctlFile": SysctlFile, "modulesFile": ModulesFile, "needsEncoding": needsEncoding.String(),
 	}))
 	for document := range strings.SplitSeq(text.String(), "\n---\n") {
 		object := &unstructured.Unstructured{}
