@@ -24,7 +24,7 @@ const (
 	watchDelay = 2 * time.Second
 )
 
-// Fresh makes Reader.APIReader ask the API server for a Secret, as any option but Watched does.
+// Fresh makes Reader.APIReader ask the API server for a Secret, as any option but Watched and Current does.
 func Fresh() client.GetOption { return &client.GetOptions{} }
 
 // Watched lets Reader.APIReader answer for a Secret or ConfigMap by a watch of metadata, also that the object is missing.
@@ -34,6 +34,13 @@ func Watched() client.GetOption { return watchedOption{} }
 type watchedOption struct{}
 
 func (watchedOption) ApplyToGet(*client.GetOptions) {}
+
+// Current lets Reader.APIReader take a Secret from memory only if a watch shows the same version. It is for controllers that poll for changes.
+func Current() client.GetOption { return currentOption{} }
+
+type currentOption struct{}
+
+func (currentOption) ApplyToGet(*client.GetOptions) {}
 
 // Versions returns the resource version that a watch shows for an object; empty if it is missing. watched is false without an answer.
 type Versions func(ctx context.Context, key Key) (version string, watched bool)
@@ -83,6 +90,9 @@ type tolerance struct{ recent, missing bool }
 func (k *KnownObjects) Get(ctx context.Context, key Key, object client.Object, options ...client.GetOption) error {
 	if len(options) == 1 && options[0] == OnlyPresence() {
 		return k.checkPresence(ctx, key)
+	}
+	if len(options) == 1 && options[0] == Current() {
+		return k.Confirmed().Get(ctx, key, object)
 	}
 	watched := len(options) == 1 && options[0] == Watched()
 	if _, ok := object.(*corev1.Secret); ok && (watched || len(options) == 0) {

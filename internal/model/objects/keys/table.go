@@ -147,7 +147,7 @@ var Annotations = []Key{
 var Labels = []Key{
 	{Name: "slipway.dev/node-files", On: "Secret", Role: Setting, Type: exactBoolean},
 
-	{Name: "slipway.dev/file-copy", On: "Secret", Role: Record, Type: text},
+	{Name: "slipway.dev/file-copies", On: "control plane", Role: Record, Type: text},
 	{Name: "slipway.dev/fleet", On: "Cluster, Namespace", Role: Record, Type: text},
 	{Name: "slipway.dev/kept-by", On: "ConfigMap", Role: Record, Type: text},
 	{Name: "slipway.dev/log-request", On: "ConfigMap, Secret", Role: Record, Type: text},
