@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/model/objects/records"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
@@ -140,6 +141,21 @@ func TestEndlessDrainStopsNoPod(t *testing.T) {
 			u.expect(test.want)
 		})
 	}
+}
+
+// After a backup has stopped a Pod, its successor is on no Node for a moment, so the drain seems to have nothing in its way.
+func TestBlockOutlastsAnUnplacedSuccessor(t *testing.T) {
+	u := newUpdateDrain(t)
+	u.expect("Blocked")
+	u.Machine.Annotations[volumes.RecordAnnotation] = volumes.Encode("a", []volumes.Volume{{Name: "pv", Claim: "shop/data"}})
+	successor := newPod("shop", "web-0", nil)
+	successor.CreationTimestamp, successor.Spec.NodeName = metav1.NewTime(u.Now), ""
+	successor.Spec.Volumes = []corev1.Volume{{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}
+	u.Drain.Value.Pods, u.Drain.Value.Around.Pods = u.Drain.Value.Pods[:1], []corev1.Pod{successor}
+	u.Now = u.Now.Add(budgetPatience - time.Second)
+	u.expect("Blocked")
+	u.Now = u.Now.Add(time.Second)
+	u.expect("cordon, evict other, Acting")
 }
 
 func TestAllowedOutageStopsTheLastPod(t *testing.T) {

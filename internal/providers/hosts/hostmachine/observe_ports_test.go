@@ -28,6 +28,8 @@ type joinSite struct {
 	now time.Time
 	// lost makes "old" a worker that has outlived its control planes.
 	lost bool
+	// claimedAt is the address that "old" had when it was claimed.
+	claimedAt string
 }
 
 func claimedHost(name, address string) *hostsv1.Host {
@@ -46,7 +48,9 @@ func (r *joinSite) Now() time.Time              { return r.now }
 func (r *joinSite) Workloads() engine.Workloads { return nil }
 
 func (r *joinSite) Get(_ context.Context, key engine.Key, into client.Object, _ ...client.GetOption) error {
-	*into.(*hostsv1.Host) = *claimedHost(key.Name, "10.0.0.1/32")
+	host := claimedHost(key.Name, "10.0.0.1/32")
+	host.Spec.Claim.NodeAddress = r.claimedAt
+	*into.(*hostsv1.Host) = *host
 	return nil
 }
 
@@ -116,6 +120,14 @@ func TestWorkersDoNotDelayARecovery(t *testing.T) {
 		if err := (&observer{remote: prober}).observePorts(t.Context(), &joinSite{lost: lost}, &s); err != nil || prober.trials != want {
 			t.Errorf("lost is %t: got %d trials, %v", lost, prober.trials, err)
 		}
+	}
+}
+
+func TestMovedHostIsAPeerAtItsNewAddress(t *testing.T) {
+	s := Snapshot{HostMachine: placedMachine("new"), Host: claimedHost("new", "10.0.0.2/32"), Cluster: &clusterv1.Cluster{}}
+	peers, err := readPeers(t.Context(), &joinSite{claimedAt: "10.0.9.1"}, s)
+	if err != nil || len(peers) != 1 || peers[0].Address.String() != "10.0.0.1/32" {
+		t.Errorf("got %+v, %v", peers, err)
 	}
 }
 
