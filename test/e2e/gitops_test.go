@@ -5,7 +5,6 @@ package e2e
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -81,16 +80,9 @@ func TestFromGit(t *testing.T) {
 		!strings.Contains(described, "storage, load-balancer, metrics") {
 		t.Errorf("an add-on is missing, or the Machines have changed from %s to %s", before, after)
 	}
-	p.stage("HTTPS", func(*testing.T) { p.followHTTPS("10.0.0.200", p.network.SecondVirtualIP()) })
-}
-
-// followHTTPS returns the folder in which it has followed the guide.
-func (p *hostPool) followHTTPS(replace ...string) string {
-	folder := p.t.TempDir()
-	home, err := os.UserCacheDir()
-	p.must(errors.Join(err, os.Symlink(repoRoot+"/examples", folder+"/examples"), os.Symlink(home+"/slipway-tests/traefik", folder+"/traefik")))
-	p.follow("docs/guides/https.md", folder, append(replace, "curl ", "curl --noproxy '*' ")...)
-	return folder
+	var folder string
+	p.stage("HTTPS", func(*testing.T) { folder = p.followHTTPS("10.0.0.200", p.network.SecondVirtualIP()) })
+	p.stage("Gateway API", func(*testing.T) { p.followGatewayAPI(folder, p.network.SecondVirtualIP()) })
 }
 
 func (p *hostPool) hostManifests(hosts []*testhosts.Host) string {

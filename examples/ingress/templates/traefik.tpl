@@ -24,6 +24,10 @@ spec:
         - --entryPoints.https.address=:8443
         - --entryPoints.https.http.tls
         - --providers.kubernetesIngress.ingressEndpoint.publishedService={{ .Release.Namespace }}/traefik
+        {{- if .Values.gatewayAPI }}
+        - --providers.kubernetesGateway.statusAddress.service.namespace={{ .Release.Namespace }}
+        - --providers.kubernetesGateway.statusAddress.service.name=traefik
+        {{- end }}
         readinessProbe: {httpGet: {path: /ping, port: 8080}, periodSeconds: 3}
         lifecycle: {preStop: {sleep: {seconds: 5}}}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -47,6 +51,13 @@ apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata: {name: traefik, annotations: {ingressclass.kubernetes.io/is-default-class: "true"}}
 spec: {controller: traefik.io/ingress-controller}
+{{- if .Values.gatewayAPI }}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata: {name: traefik}
+spec: {controllerName: traefik.io/gateway-controller}
+{{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -60,6 +71,15 @@ rules:
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
 - {apiGroups: [networking.k8s.io], resources: [ingresses, ingressclasses], verbs: [get, list, watch]}
 - {apiGroups: [networking.k8s.io], resources: [ingresses/status], verbs: [update]}
+{{- if .Values.gatewayAPI }}
+- {apiGroups: [""], resources: [namespaces, configmaps], verbs: [list, watch]}
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [gatewayclasses, gateways, httproutes, grpcroutes, tlsroutes, referencegrants, backendtlspolicies]
+  verbs: [get, list, watch]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [gatewayclasses/status, gateways/status, httproutes/status, grpcroutes/status, tlsroutes/status, backendtlspolicies/status]
+  verbs: [update]
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
