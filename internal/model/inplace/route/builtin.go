@@ -4,6 +4,7 @@ package route
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -41,7 +42,7 @@ var configFields = slices.Concat(
 	[]string{"files", "verbosity", "joinConfiguration.discovery", "clusterConfiguration.dns", NamesField},
 	product("clusterConfiguration.apiServer clusterConfiguration.controllerManager clusterConfiguration.scheduler", "extraArgs extraEnvs extraVolumes"),
 	product("clusterConfiguration.etcd.local", "extraArgs extraEnvs"),
-	product("initConfiguration joinConfiguration", "timeouts nodeRegistration.kubeletExtraArgs nodeRegistration.ignorePreflightErrors"),
+	product("initConfiguration joinConfiguration", "patches timeouts nodeRegistration.kubeletExtraArgs nodeRegistration.ignorePreflightErrors"),
 )
 
 // registrationFlags of the kubelet take effect only when it creates its Node, or make it another Node.
@@ -99,7 +100,7 @@ func (c Change) configObstacle() string {
 			return "an entry of files with append changes"
 		}
 	}
-	if obstacle := c.certificateObstacle(from, to); obstacle != "" {
+	if obstacle := cmp.Or(patchObstacle(from, to), c.certificateObstacle(from, to)); obstacle != "" {
 		return obstacle
 	}
 	for _, flag := range registrationFlags {
@@ -108,6 +109,21 @@ func (c Change) configObstacle() string {
 		}
 	}
 	return cmp.Or(bootstrap.UpdateObstacle(from), bootstrap.UpdateObstacle(to))
+}
+
+// patchObstacle allows another folder of patches only if files fills it. A running machine may lack one that commands or an image provide.
+func patchObstacle(from, to bootstrapv1.KubeadmConfigSpec) string {
+	isMissing := func(before, after bootstrapv1.Patches) bool {
+		fills := func(file bootstrapv1.File) bool { return path.Dir(file.Path) == path.Clean(after.Directory) }
+		return before != after && after.Directory != "" && !slices.ContainsFunc(to.Files, fills)
+	}
+	switch {
+	case isMissing(from.InitConfiguration.Patches, to.InitConfiguration.Patches):
+		return "initConfiguration.patches.directory changes"
+	case isMissing(from.JoinConfiguration.Patches, to.JoinConfiguration.Patches):
+		return "joinConfiguration.patches.directory changes"
+	}
+	return ""
 }
 
 // certificateObstacle covers all of kubeadm's certificates, because other names renew them too.

@@ -52,6 +52,9 @@ func TestBuiltInRoutes(t *testing.T) {
 	kubelet := func(flag string) specs {
 		return specs{"joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: " + flag + ", value: secret}]}}"}
 	}
+	patched := func(step string) string {
+		return "files: [{path: /p/a.json}], " + step + "Configuration: {patches: {directory: /p}}"
+	}
 	names := func(list string) specs { return specs{"clusterConfiguration: {apiServer: {certSANs: [" + list + "]}}"} }
 	for _, test := range []struct {
 		from, to specs
@@ -65,6 +68,14 @@ func TestBuiltInRoutes(t *testing.T) {
 		{specs{editing}, specs{editing + ", verbosity: 1"}, goes + "its user data may edit /etc/kubeadm.yml"},
 		{specs{writing + ", files: [{path: /a}]"}, specs{writing}, goes + "files and additionalConfig write the same file"},
 		{kubelet("v"), specs{}, stays + ": joinConfiguration.nodeRegistration.kubeletExtraArgs"},
+		{specs{}, specs{patched("init")}, stays + ": files, initConfiguration.patches.directory"},
+		{specs{}, specs{patched("join")}, stays + ": files, joinConfiguration.patches.directory"},
+		{specs{patched("join")}, specs{}, stays + ": files, joinConfiguration.patches.directory"},
+		{specs{}, specs{"joinConfiguration: {patches: {directory: /p}}"}, goes + "joinConfiguration.patches.directory changes"},
+		{specs{}, specs{"initConfiguration: {patches: {directory: /p}}"}, goes + "initConfiguration.patches.directory changes"},
+		{specs{}, specs{"initConfiguration: {skipPhases: [addon/kube-proxy]}"}, goes + "initConfiguration.skipPhases changes"},
+		{specs{}, specs{"clusterConfiguration: {etcd: {local: {extraArgs: [{name: a}]}}}"}, stays + ": clusterConfiguration.etcd.local.extraArgs"},
+		{specs{"clusterConfiguration: {scheduler: {extraVolumes: [{name: a}]}}"}, specs{}, stays + ": clusterConfiguration.scheduler.extraVolumes"},
 		{specs{}, kubelet("node-labels"), goes + "node-labels in kubeletExtraArgs changes"},
 		{specs{}, specs{"preKubeadmCommands: [secret]"}, goes + "preKubeadmCommands changes"},
 		{names("a, b"), names("b, a"), stays},
