@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/heal"
 	"github.com/slipway-project/slipway/internal/nodeagent/installed"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
+	"github.com/slipway-project/slipway/internal/nodeagent/kernel"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/restore"
@@ -27,7 +28,7 @@ import (
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
 	"  install-failover | failover | reinstall ADDON | volume | firewall COMMAND | api COMMAND | relay ADDRESS | ports ADDRESS |\n" +
-	"  installed COMMAND PATH... | address COMMAND |\n" +
+	"  installed COMMAND PATH... | address COMMAND | kernel COMMAND | present |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -94,6 +95,8 @@ func runWithArgument(n *node.Node, command, argument string) error {
 		heal.ReinstallAddon(n, argument)
 	case "firewall":
 		firewall.Run(n, argument, os.Stdin)
+	case "kernel":
+		kernel.Run(n, argument, os.Stdin)
 	case "api":
 		failover.RunAPI(n, argument, os.Stdin)
 	case "ports":
@@ -117,6 +120,8 @@ func runWithoutArguments(host *jobs.Host, n *node.Node, command string) error {
 		return n.Err
 	case "failover":
 		failover.Run(n)
+	case "present": // the call has sent the agent
+		return nil
 	case "volume":
 		return volume.Main()
 	case "install":

@@ -27,6 +27,8 @@ type Facts struct {
 	Endpoint string
 	// Kubelet is the configuration of kubelets.
 	Kubelet string
+	// KubeletIsOwn is true if that is the node's own, with its patches, because the API has not answered.
+	KubeletIsOwn bool
 	// Staged is true if the attempt has taken over the programs of Ahead.
 	Staged bool
 	// QuickProbes is true if the static Pods have the patches of cloudconfig.WithQuickStaticPods.
@@ -54,6 +56,11 @@ type Work struct {
 	Kubeadm, Files string
 	// Owned are all files of the user. The update changes Written and Removed.
 	Owned, Written, Removed []string
+	// Kernel has those of Written that the agent writes itself.
+	Kernel Kernel `json:",omitempty"`
+	// Secrets are the contents of the new files from Secrets, and SecretPaths the paths of the old ones. No message may quote them.
+	Secrets     [][]byte `json:",omitempty"`
+	SecretPaths []string `json:",omitempty"`
 }
 
 // Progress is the answer to "update progress".

@@ -17,7 +17,7 @@ func (u *update) backward() {
 	}
 	u.refuseAfterNewEtcd()
 	u.report("restoring the old files")
-	u.restore(u.Lines(savedList)...)
+	u.restoreAll()
 	// After a reboot, the services run with the files of that moment.
 	if u.Has(disturbed) || u.starts > 1 {
 		u.once("switch_back", u.switchBack)
@@ -97,7 +97,7 @@ func Revert(n *node.Node) {
 	u.inTurn(func() {
 		u.removeUnit()
 		u.Systemctl("stop", kubeletUnit) // a reboot may have started the new one
-		u.restore(u.Lines(savedList)...)
+		u.restoreAll()
 		u.putManifests(saved+node.Manifests, node.Fenced)
 		u.restartRuntime()
 		u.restoreImages()

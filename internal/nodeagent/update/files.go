@@ -117,6 +117,7 @@ func (u *update) writeFiles() {
 		u.Put(originals+path, u.resolve(path))
 	}
 	u.Run("sh", "-e", filesScript)
+	u.changeKernel()
 	for _, path := range touched {
 		if file := u.resolve(path); !u.Same(saved+file, file) {
 			u.Add(changedList, file)

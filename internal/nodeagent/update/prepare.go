@@ -64,7 +64,7 @@ func (u *update) facts() protocol.Facts {
 	_ = json.Unmarshal([]byte(u.Get(last)), &shared) // empty if the API has never answered
 	server := u.Pod(node.Manifest(node.Manifests, node.APIServer))
 	return protocol.Facts{
-		State: u.Get(stateFile), Kubelet: cmp.Or(shared.Data.Kubelet, u.Get(kubeletConfig)),
+		State: u.Get(stateFile), Kubelet: cmp.Or(shared.Data.Kubelet, u.Get(kubeletConfig)), KubeletIsOwn: shared.Data.Kubelet == "",
 		Endpoint: server.Metadata.Annotations[endpointAnnotation],
 		Staged:   u.Has(sourceFile), QuickProbes: server.Main().Startup.Period == 1,
 	}
@@ -82,6 +82,7 @@ func (u *update) finish(id string) {
 	u.storeWork()
 	u.checkSpace()
 	u.refuseCopies()
+	u.checkKernel()
 	if u.OK() && !u.wasTriedAhead() {
 		tryOut(u)
 	}

@@ -11,12 +11,25 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
+
+// notForRuntime are the paths that containerd is known not to read. Any other file may be a certificate or a part of its environment.
+var notForRuntime = []string{protocol.SysctlFile, protocol.ModulesFile, protocol.PatchesFolder, protocol.ControlPlaneFolder, "/etc/kubernetes/kubelet.conf.d"}
+
+// replacesRuntime ignores the user's files, of which those from Secrets are written in each update.
+func (u *update) replacesRuntime() bool {
+	return strings.Contains(strings.Join(without(u.Lines(savedList), u.Owned), " "), "containerd")
+}
 
 func (u *update) restartRuntime() {
 	const unit = "containerd.service"
 	u.Systemctl("daemon-reload")
-	if u.Get(changedList) == "" && !strings.Contains(u.Get(savedList), "containerd") && !u.Has(damaged) {
+	mayConcernRuntime := func(path string) bool {
+		return !slices.ContainsFunc(notForRuntime, func(other string) bool { return undo.Within(path, other) })
+	}
+	if !slices.ContainsFunc(u.Lines(changedList), mayConcernRuntime) && !u.replacesRuntime() && !u.Has(damaged) {
 		return
 	}
 	u.report("restarting containerd")

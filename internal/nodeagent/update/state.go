@@ -134,7 +134,7 @@ func (u *update) blame(problem, messages string) {
 			kept.WriteString(line[:min(len(line), 1000)] + "\n")
 		}
 	}
-	u.Fail(blamed(problem + "\n" + node.LastLines(kept.String(), 1000)))
+	u.Fail(blamed(problem + "\n" + u.redact(node.LastLines(kept.String(), 1000))))
 }
 
 func (u *update) freeMiB(path string) int64 {

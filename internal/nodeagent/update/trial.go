@@ -77,7 +77,7 @@ func (t trial) together(tries ...func(trial)) {
 // skip notes a lasting obstacle, which must not keep a machine from all updates.
 func (u *update) skip(err error) {
 	if err != nil {
-		u.Add(untried, err.Error())
+		u.Add(untried, u.redact(err.Error()))
 	}
 }
 

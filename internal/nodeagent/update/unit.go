@@ -78,7 +78,7 @@ func (u *update) try(work func(), file string, starts int) (ok bool) {
 	}
 	text := u.Err.Error()
 	if _, explained := errors.AsType[blamed](u.Err); !explained {
-		text = u.Get(detailFile) + " failed\n" + text
+		text = u.Get(detailFile) + " failed\n" + u.redact(text)
 		if errors.Is(u.Err, syscall.ENOSPC) || u.freeMiB(attempt) == 0 {
 			text += "\nerror: the disk is full; free some space on the machine"
 		}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package protocol
+
+// The paths of the built-in classes that have a meaning on the node (docs/adr/0129-settings-on-the-node.md).
+const (
+	SysctlFile         = "/etc/sysctl.d/zz-slipway-cluster.conf"
+	ModulesFile        = "/etc/modules-load.d/slipway-cluster.conf"
+	PatchesFolder      = "/etc/kubernetes/slipway-patches"
+	ControlPlaneFolder = "/etc/kubernetes/control-plane"
+)
+
+// KernelRecord has the state of the kernel from before KernelFiles took effect.
+const KernelRecord = "/var/lib/slipway/host/kernel.json"
+
+// KernelFiles are the only files whose content the agent applies to the kernel.
+var KernelFiles = []string{ModulesFile, SysctlFile}
+
+// Kernel has the texts of KernelFiles by their paths.
+type Kernel map[string]string
