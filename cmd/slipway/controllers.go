@@ -257,7 +257,7 @@ func runUntilClosed(ctx context.Context, closing *closer, options cli.Controller
 		healing.System: healer, inplace.System: updating, hostcare.System: nodeupdate.Care(updating), nodetasks.System: nodeupdate.Tasks(updating),
 		restore.System: restoring, snapshots.System: saving, hosts.System: machines, volumetasks.System: data,
 		memory.System:     memory.NewOperator(fleet, objects.Confirmed()),
-		operations.System: operations.NewOperator(docker, mgr.GetAPIReader(), dockermachine.StopAPIServer(restoring.Agent)),
+		operations.System: operations.NewOperator(docker, mgr.GetAPIReader(), restoring.Agent),
 		etcd.System:       workload.NewEtcdOperator(connections),
 	}
 	providers, err := addProviders(ctx, mgr, options)

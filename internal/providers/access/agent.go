@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 // callScript runs the agent of a version, its first argument. Without one it ends with exitNoAgent, after the architecture and the
@@ -82,6 +83,14 @@ func (a Agent) Run(ctx context.Context, node Node, call Call) error {
 		return fmt.Errorf("%w %s: %w", ErrNoAgent, protocol.Program, err)
 	}
 	return a.run(ctx, node, call)
+}
+
+// SendFor gives a node the agent if its bootstrap calls it.
+func (a Agent) SendFor(ctx context.Context, node Node, steps []cloudconfig.Step) error {
+	if !cloudconfig.NeedsAgent(steps) {
+		return nil
+	}
+	return a.Run(ctx, node, Call{Args: []string{"present"}, Limit: time.Minute})
 }
 
 // Ask runs a command that answers in JSON.

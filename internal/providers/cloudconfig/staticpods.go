@@ -6,9 +6,15 @@ import (
 	"path"
 	"regexp"
 	"slices"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
-const patchesDirectory = "/run/slipway/patches"
+const (
+	patchesDirectory = "/run/slipway/patches"
+	// joinedDirectory also has the patches of a built-in class. It is another folder, so that none of these outlasts its removal.
+	joinedDirectory = "/run/slipway/joined-patches"
+)
 
 // quickProbe tries the startup probe each second, for as long in total as kubeadm's. That one has a period of ten seconds, so a Pod
 // would be Ready up to 20 seconds after its program.
@@ -30,26 +36,37 @@ var (
 	currentFormat = regexp.MustCompile(`(?m)^apiVersion: kubeadm\.k8s\.io/v1beta4$`)
 	// ownStaticPods matches patches, and the timeouts from which kubeadm derives the startup probes.
 	ownStaticPods = regexp.MustCompile(`(?m)^(patches|timeouts):`)
+	classPatches  = regexp.MustCompile(`(?m)^patches:\n +directory: "?` + protocol.PatchesFolder + `"?\n`)
 )
 
 // WithQuickStaticPods returns a copy of the steps in which kubeadm patches the Pods of a control plane to be ready sooner. A
-// configuration with patches or timeouts stays as it is, because kubeadm takes only one folder of patches.
+// configuration with patches or timeouts stays as it is, because kubeadm takes only one folder of patches. Those of a built-in class
+// are copied to that folder instead, or else a setting of the kubelet would change each Pod.
 func WithQuickStaticPods(steps []Step) []Step {
 	at := slices.IndexFunc(steps, func(step Step) bool {
 		file, ok := step.(WriteFile)
 		rendered := path.Dir(file.Path) == "/run/kubeadm" || file.KubeadmConfig
 		return ok && rendered && currentFormat.Match(file.Content) && (initKind.Match(file.Content) || joinsControlPlane(step))
 	})
-	if at < 0 || ownStaticPods.Match(steps[at].(WriteFile).Content) {
+	if at < 0 {
 		return steps
 	}
-	file := steps[at].(WriteFile)
+	file, directory := steps[at].(WriteFile), patchesDirectory
+	var added []Step
+	if classPatches.Match(file.Content) {
+		file.Content, directory = classPatches.ReplaceAll(file.Content, nil), joinedDirectory
+		script := "rm -rf " + directory + "; mkdir -p " + path.Dir(directory) + "; cp -R " + protocol.PatchesFolder + " " + directory
+		added = append(added, Setup{What: "collect kubeadm's patches", Script: script})
+	}
+	if ownStaticPods.Match(file.Content) {
+		return steps
+	}
 	for _, kind := range []*regexp.Regexp{initKind, joinKind} {
-		file.Content = kind.ReplaceAll(file.Content, []byte("${0}\npatches: {directory: "+patchesDirectory+"}"))
+		file.Content = kind.ReplaceAll(file.Content, []byte("${0}\npatches: {directory: "+directory+"}"))
 	}
-	added := []Step{file}
 	for _, patch := range staticPodPatches {
-		added = append(added, WriteFile{Path: patchesDirectory + "/" + patch.target + "+json.json", Mode: 0o644, Content: []byte("[" + patch.operations + "]\n")})
+		added = append(added, WriteFile{Path: directory + "/" + patch.target + "+json.json", Mode: 0o644, Content: []byte("[" + patch.operations + "]\n")})
 	}
-	return slices.Concat(steps[:at], added, steps[at+1:])
+	// The user's files precede kubeadm's configuration.
+	return slices.Concat(steps[:at], []Step{file}, added, steps[at+1:])
 }

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -51,11 +53,35 @@ func render(on target, prepare inplace.Prepare, in bootstrap.Input, facts protoc
 	})
 	work := controlPlaneWork(on, prepare, owned)
 	work.NodeName, work.Previous, work.Owned = on.machine.Status.NodeRef.Name, prepare.From, owned
-	work.Kubeadm, work.Files = configuration+"---\n"+facts.Kubelet, cloudconfig.PlainScript(steps)
+	others, kernel := cloudconfig.TakeKernelFiles(steps)
+	work.Kubeadm, work.Files, work.Kernel = configuration+"---\n"+facts.Kubelet, cloudconfig.PlainScript(others), kernel
+	work.Secrets, work.SecretPaths = secretsOf(prepare, in)
 	// The provider's patches in /run only feed kubeadm.
 	work.Written = slices.DeleteFunc(pathsOf(steps), func(path string) bool { return !slices.Contains(owned, path) })
 	work.Removed = slices.DeleteFunc(pathsOf(before), func(path string) bool { return slices.Contains(owned, path) })
+	hadPatch := func(path string) bool {
+		return strings.HasPrefix(path, protocol.PatchesFolder+"/") && slices.Contains(pathsOf(before), path)
+	}
+	if facts.KubeletIsOwn && slices.ContainsFunc(slices.Concat(work.Written, work.Removed), hadPatch) {
+		return protocol.Work{}, fmt.Errorf("%s cannot read the ConfigMap kubelet-config, without which its kubelet would keep the old settings; "+
+			"the update continues when the cluster's API answers", on.node.Name)
+	}
 	return work, nil
+}
+
+// secretsOf returns the new contents of the files from Secrets, and the paths at which the node has the old ones.
+func secretsOf(prepare inplace.Prepare, in bootstrap.Input) (contents [][]byte, paths []string) {
+	for _, file := range prepare.New.Files {
+		if from := file.ContentFrom.Secret; from.Name != "" {
+			contents = append(contents, hardening.Decode(in.Secrets[bootstrap.SecretKey{Name: from.Name, Key: from.Key}], file.Encoding))
+		}
+	}
+	for _, file := range prepare.Old.Files {
+		if file.ContentFrom.Secret.Name != "" {
+			paths = append(paths, file.Path)
+		}
+	}
+	return contents, paths
 }
 
 func pathsOf(steps []cloudconfig.Step) (paths []string) {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -56,14 +55,6 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 		Name: node.Name(), Address: container.NodeAddresses()[0], Stream: node.Stream, Updater: updater{snapshot, docker, container},
 		Console: func(ctx context.Context) (string, error) { return docker.ConsoleTail(ctx, container.Container) },
 	}, nil
-}
-
-// StopAPIServer returns the handover of a container. The API server finishes open requests and asks its clients to reconnect, which takes
-// four seconds, or up to 35 on a busy machine, and does not start again.
-func StopAPIServer(agent access.Agent) func(context.Context, containers.Node) error {
-	return func(ctx context.Context, node containers.Node) error {
-		return agent.Run(ctx, access.Node{Name: node.Name(), Stream: node.Stream}, access.Call{Args: []string{"stop-apiserver"}, Limit: time.Minute})
-	}
 }
 
 func (a Access) read(ctx context.Context, machine *clusterv1.Machine) (Snapshot, error) {

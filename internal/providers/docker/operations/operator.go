@@ -5,12 +5,14 @@ package operations
 import (
 	"context"
 	"fmt"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
@@ -19,15 +21,12 @@ import (
 type Operator struct {
 	engine  *containers.Connector
 	secrets client.Reader
-	stop    Stopper
+	agent   access.Agent
 }
 
-// Stopper performs StopAPIServer.
-type Stopper func(context.Context, containers.Node) error
-
 // NewOperator returns an Operator. secrets reads Secrets of the management cluster without a cache.
-func NewOperator(engine *containers.Connector, secrets client.Reader, stop Stopper) *Operator {
-	return &Operator{engine: engine, secrets: secrets, stop: stop}
+func NewOperator(engine *containers.Connector, secrets client.Reader, agent access.Agent) *Operator {
+	return &Operator{engine: engine, secrets: secrets, agent: agent}
 }
 
 // Operate performs one operation. Errors that the user can fix have a FailureReason for conditions.
@@ -86,7 +85,7 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 	case StopBootstrap:
 		return func(docker *containers.Client) error { return cloudconfig.Stop(ctx, docker.Node(operation.Machine)) }, nil
 	case StopAPIServer:
-		return func(docker *containers.Client) error { return o.stop(ctx, docker.Node(operation.Machine)) }, nil
+		return func(docker *containers.Client) error { return o.stopAPIServer(ctx, docker.Node(operation.Machine)) }, nil
 	case StartMachine:
 		return func(docker *containers.Client) error { return docker.StartMachine(ctx, operation.Machine) }, nil
 	case DeleteMachine:
@@ -103,6 +102,12 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 	default:
 		return nil, fmt.Errorf("perform %T: the Docker provider does not support this operation", operation)
 	}
+}
+
+// stopAPIServer is the handover of a container. The API server finishes open requests and asks its clients to reconnect, which takes
+// four seconds, or up to 35 on a busy machine, and does not start again.
+func (o *Operator) stopAPIServer(ctx context.Context, node containers.Node) error {
+	return o.agent.Run(ctx, access.Node{Name: node.Name(), Stream: node.Stream}, access.Call{Args: []string{"stop-apiserver"}, Limit: time.Minute})
 }
 
 // bootstrapData reads a machine's bootstrap data.
@@ -138,6 +143,10 @@ func (o *Operator) startBootstrap(ctx context.Context, docker *containers.Client
 	if err != nil {
 		return errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s: %w", secretKey(operation), err)}
 	}
+	if err := o.agent.SendFor(ctx, access.Node{Name: node.Name(), Stream: node.Stream}, steps); err != nil {
+		return err
+	}
+	steps = cloudconfig.WithFilesInEffect(steps)
 	if _, ownImage := machine.Labels[containers.LabelNetwork]; ownImage {
 		steps = cloudconfig.WithKubeletSlice(steps)
 	} else if err := docker.TagPauseImage(ctx, operation.Machine); err != nil {

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
@@ -68,7 +69,7 @@ func TestInvalidBootstrapData(t *testing.T) {
 		secret("empty", nil),
 		secret("talos", map[string]string{"value": "{hunter2}", "format": "talos"}),
 	).Build()
-	operator := NewOperator(nil, secrets, nil)
+	operator := NewOperator(nil, secrets, access.Agent{})
 	for name, want := range map[string][]string{
 		"missing": {"missing", "not found"},
 		"empty":   {"default/empty", `no key "value"`},
@@ -96,7 +97,7 @@ func TestInvalidBootstrapData(t *testing.T) {
 
 func TestEngineUnavailable(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "unix://"+t.TempDir()+"/nobody.sock")
-	err := NewOperator(containers.NewConnector(containers.Options{ManagementID: "test"}), nil, nil).Operate(t.Context(), StartMachine{})
+	err := NewOperator(containers.NewConnector(containers.Options{ManagementID: "test"}), nil, access.Agent{}).Operate(t.Context(), StartMachine{})
 	var reasoned interface{ FailureReason() string }
 	if !errors.As(err, &reasoned) || reasoned.FailureReason() != "ContainerEngineUnavailable" {
 		t.Errorf("without an engine the error is %v", err)
@@ -109,7 +110,7 @@ func (unknownOperation) String() string   { return "unheard of" }
 func (unknownOperation) Target() plan.Ref { return plan.Ref{} }
 
 func TestUnknownOperation(t *testing.T) {
-	if err := NewOperator(nil, nil, nil).Operate(t.Context(), unknownOperation{}); err == nil {
+	if err := NewOperator(nil, nil, access.Agent{}).Operate(t.Context(), unknownOperation{}); err == nil {
 		t.Error("an unknown operation succeeded")
 	}
 }
@@ -154,7 +155,7 @@ func TestDeleteUnusedNetwork(t *testing.T) {
 	})}
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close() })
-	operator := NewOperator(containers.NewConnector(containers.Options{Host: "unix://" + socket, ManagementID: "m1"}), nil, nil)
+	operator := NewOperator(containers.NewConnector(containers.Options{Host: "unix://" + socket, ManagementID: "m1"}), nil, access.Agent{})
 	if err := operator.Operate(t.Context(), DeleteUnusedNetwork{}); err == nil || removed != 1 {
 		t.Errorf("after %d requests the error is %v", removed, err)
 	}

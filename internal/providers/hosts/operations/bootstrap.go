@@ -48,6 +48,13 @@ func (c *Client) startBootstrap(ctx context.Context, node cloudconfig.Node, oper
 	if _, err := record(ctx, node, operation.ClaimID, changesOf(steps, true)); err != nil {
 		return err
 	}
+	target, err := c.target(ctx, operation.Ref.Namespace, operation.On)
+	if err == nil {
+		err = c.Agent.SendFor(ctx, c.through(target, operation.ClaimID, installedScript), steps)
+	}
+	if err != nil {
+		return err
+	}
 	return cloudconfig.Start(ctx, heldNode{node, operation.ClaimID}, steps, operation.Timeout)
 }
 
@@ -110,6 +117,7 @@ func record(ctx context.Context, node cloudconfig.Node, claimID string, changes 
 
 // adapt fits the steps to a host. The checks of hosts replace kubeadm's checks for swap, kernel and cgroups.
 func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []string) []cloudconfig.Step {
+	steps = cloudconfig.WithFilesInEffect(steps)
 	if operation.Settings.Container {
 		steps = cloudconfig.AdaptToContainers(steps)
 	} else {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 
@@ -97,5 +98,19 @@ func TestReleasesWaitForEarlierCommands(t *testing.T) {
 	h.check(errors.Join(<-results, <-results, <-results, <-results))
 	if log := contentOf(h.control + "/log"); log != "install\nsystemctl stop slipway-host-job.service\nclean\n" || h.tree() != empty {
 		t.Errorf("after\n%sthe host has\n%s", log, h.tree())
+	}
+}
+
+// The record of the installation has the older values, so it must come last.
+func TestReleaseUndoesSysctlsFirst(t *testing.T) {
+	h := newHost(t)
+	empty := h.tree()
+	h.do(h.installation("a")...)
+	h.write(h.root+protocol.KernelRecord, "{}")
+	h.write(h.root+protocol.Program, agentStandIn)
+	h.check(os.Chmod(h.root+protocol.Program, 0o755))
+	h.do(Clean{claimed("a")})
+	if log := contentOf(h.control + "/log"); !strings.Contains(log, "stop\nkernel remove\nclean") || h.tree() != empty {
+		t.Errorf("the calls are\n%s\nand the host has\n%s", log, h.tree())
 	}
 }

@@ -113,6 +113,8 @@ claimed "$1" || exit 0
 if [ -e "$dir/settings.json" ]; then
   [ -x "$agent" ] || [ -e "$dir/done/$2" ] || fail "$agent is missing, which has to undo the installation; install the host's system again"
   rm -f "$dir"/incoming/*
+  # The cluster's sysctls have followed the installation, so they are undone before it.
+  if [ "$2" = clean ] && [ -e "$root` + protocol.KernelRecord + `" ]; then job stop stop; "$root` + protocol.Program + `" kernel remove || exit; fi
   job "$2" "$2"
 fi
 if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi

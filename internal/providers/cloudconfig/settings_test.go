@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cloudconfig
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+)
+
+func TestFilesInEffect(t *testing.T) {
+	sysctls, dropIn := WriteFile{Path: protocol.SysctlFile, Content: []byte("a = $(b)\nEND\n")}, WriteFile{Path: "/etc/containerd/conf.d/a.toml"}
+	other, kubeadm := WriteFile{Path: "/etc/sysctl.d/own.conf"}, Command{Origin: "runcmd[0]", Shell: "kubeadm join"}
+	const writeOther, join = "write /etc/sysctl.d/own.conf; ", "runcmd[0]: kubeadm join; "
+	for want, steps := range map[string][]Step{
+		writeOther + join: {other, kubeadm},
+		writeOther + "apply sysctls and kernel modules; write " + sysctls.Path + "; " + join: {sysctls, other, kubeadm},
+		"write " + dropIn.Path + "; restart containerd with its files; " + join:              {dropIn, kubeadm},
+		"write " + dropIn.Path + "; runcmd[0]: install; " + join:                             {dropIn, Command{Origin: "runcmd[0]", Shell: "install"}, kubeadm},
+	} {
+		var got string
+		for _, step := range WithFilesInEffect(steps) {
+			got += step.Title() + "; "
+		}
+		if got != want || NeedsAgent(steps) != strings.Contains(want, "apply") {
+			t.Errorf("got %q; want %q", got, want)
+		}
+	}
+	if script := WithFilesInEffect([]Step{sysctls})[0].(Setup).Script; !strings.HasSuffix(script, `<<'END'`+"\n"+`{"`+sysctls.Path+`":"a = $(b)\nEND\n"}`+"\nEND") {
+		t.Errorf("the text does not stay text:\n%s", script)
+	}
+}
