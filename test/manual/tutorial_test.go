@@ -6,6 +6,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,6 +62,24 @@ func TestReadmeHasProductionExample(t *testing.T) {
 	_, objects, _ := strings.Cut(string(example), "\n")
 	if !strings.Contains(pages(t)["README.md"], "```yaml\n# prod.yaml\n"+objects+"```") {
 		t.Error("the file in the README differs from examples/production.yaml")
+	}
+}
+
+// TestClassVariables of test/e2e applies the examples, and so the page's YAML.
+func TestRecipesShowTheirExamples(t *testing.T) {
+	blocks, _ := Parse(pages(t)["docs/guides/recipes.md"])
+	blocks = slices.DeleteFunc(blocks, func(block Block) bool { return block.Language != "yaml" })
+	names := []string{"audit", "gpu", "gpu-runtime-class"}
+	if len(blocks) != len(names) {
+		t.Fatalf("the page has %d blocks of YAML for the examples %v", len(blocks), names)
+	}
+	for i, name := range names {
+		example, err := os.ReadFile("../../examples/recipes/" + name + ".yaml")
+		must(t, err)
+		shown := partComment.ReplaceAllString(blocks[i].Text, "")
+		if !strings.HasSuffix(strings.Join(strings.Fields(string(example)), " "), strings.Join(strings.Fields(shown), " ")) {
+			t.Errorf("line %d differs from the end of examples/recipes/%s.yaml", blocks[i].Line, name)
+		}
 	}
 }
 
