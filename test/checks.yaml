@@ -180,7 +180,7 @@ shards:
   - name: interruptions
     run: >-
       make soak SEED=94 STEPS='kill-agent-during@freeze-Frozen down-during@move-Held volume-drill volume-folder power-during@restore-Copying
-      loss-during@stop-Finishing kill-during@move-Held volume-freeze settings-pruned extract keys'
+      loss-during@stop-Finishing kill-during@move-Held volume-freeze settings-pruned extract keys variables'
     tests: [test/e2e TestSoak]
 - {name: soak-228, prepare: make images, steps: [{name: seed, run: make soak SEED=228, tests: [test/e2e TestSoak]}]}
 - {name: soak-234, prepare: make images, steps: [{name: seed, run: make soak SEED=234, tests: [test/e2e TestSoak]}]}
@@ -191,6 +191,7 @@ shards:
   markdown: true
   prepare: make images from-images && hack/prerequisites traefik
   e2e: [TestFromGit, TestClassVersions]
+- {name: class-variables, required: true, prepare: make images, e2e: [TestClassVariables, TestWithoutKubeProxy]}
 - name: charts
   prepare: make images && hack/prerequisites tests
   e2e: [TestCharts]
