@@ -34,6 +34,7 @@ var soakOperations = []soakStep{
 	{name: "settings-pruned", since: 121, do: undisturbed(typed(pruneAndRevert)), harmless: true},
 	{name: "extract", since: 241, do: undisturbed((*soak).extractObjects), harmless: true},
 	{name: "keys", since: 301, do: undisturbed(typed(loseKeys)), harmless: true},
+	{name: "variables", since: 421, do: (*soak).changeVariables, harmless: true},
 }
 
 // loseKeys takes one key back from a backup, and one from the machines.
@@ -85,11 +86,34 @@ func (s *soak) changeSettings(*testhosts.Host) {
 	}
 }
 
+// changeVariables adds a file, a sysctl and a setting of the kubelet, which later steps then have on all machines, or removes them again.
+func (s *soak) changeVariables(*testhosts.Host) {
+	cluster, hasClass := s.cluster.(*fromFile)
+	if !hasClass {
+		s.t.Skip("only a cluster of a class has variables")
+	}
+	const list = "    variables:\n"
+	const variables = `    - {name: files, value: [{path: /etc/shop/name, content: shop}]}
+    - {name: sysctls, value: {net.ipv4.tcp_keepalive_time: 601}}
+    - {name: kubeletConfig, value: {maxPods: 77}}
+`
+	isSet, maxPods := "test -e /etc/shop/name; grep -x 601", 77
+	if strings.Contains(cluster.file.text, variables) {
+		cluster.file.replace(variables, "")
+		isSet, maxPods = "test ! -e /etc/shop/name; grep -vx 601", 110
+	} else {
+		cluster.file.replace(list, list+variables)
+	}
+	cluster.file.apply("--wait=9m")
+	s.w.awaitUpdated(s.t, isSet+" /proc/sys/net/ipv4/tcp_keepalive_time")
+	s.w.expectKubeletSettings(s.t, fmt.Sprintf(`"maxPods":%d,`, maxPods))
+}
+
 func (s *soak) addHost() *testhosts.Host {
 	nodes := s.w.nodes(s.t)
 	for _, name := range slices.Sorted(maps.Keys(s.hosts)) {
 		if !slices.ContainsFunc(nodes, func(node corev1.Node) bool { return node.Name == name }) {
-			s.add(nil, s.hosts[name])
+			s.add([]string{"--allow-files"}, s.hosts[name])
 			return s.hosts[name]
 		}
 	}

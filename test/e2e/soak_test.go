@@ -117,7 +117,7 @@ func startSoak(t *testing.T, seed uint64, create string, rented bool, steps []st
 	s.upFlags = []string{"--metrics-bind-address", metrics}
 	s.kill()
 	s.startManagement(nil)
-	s.add(nil, hosts[:3]...)
+	s.add([]string{"--allow-files"}, hosts[:3]...)
 	first := version
 	if slices.Contains(steps, "upgrade") {
 		first = talkFrom
