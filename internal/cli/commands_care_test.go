@@ -20,8 +20,8 @@ var careOfCommands = map[string][]string{
 	},
 	"only adds, or is undone by another command": {
 		"access autoscaler", "access credential", "access grant", "backup", "backup key", "check cluster", "controllers", "create", "create cluster",
-		"down", "get kubeconfig", "host add", "host check", "image add-package", "image binaries", "image build", "image load", "move", "provider upgrade",
-		"rollout pause", "simulate fleet", "snapshot create", "up", "volume backup", "volume cancel", "volume drill", "volume move",
+		"down", "get kubeconfig", "host add", "host allow-files", "host check", "image add-package", "image binaries", "image build", "image load", "move",
+		"provider upgrade", "rollout pause", "simulate fleet", "snapshot create", "up", "volume backup", "volume cancel", "volume drill", "volume move",
 	},
 	// volume prune removes the backups that the policy would remove after the next one, and restore --replace keeps a copy.
 	"takes only the things that its arguments name": {"access revoke", "host remove", "image forget", "restore", "volume prune"},

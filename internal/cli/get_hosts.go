@@ -43,7 +43,9 @@ func noHostsText(where, namespace string) string {
 }
 
 func hostRows(list []hostsv1.Host, withNamespace, wide bool) [][]string {
-	rows := [][]string{{"NAMESPACE", "NAME", "ADDRESS", "STATE", "CLUSTER", "CPUS", "MEMORY", "FINDINGS", "MACHINE", "FAILURE DOMAIN", "ARCHITECTURE", "SYSTEM"}}
+	rows := [][]string{
+		{"NAMESPACE", "NAME", "ADDRESS", "STATE", "CLUSTER", "CPUS", "MEMORY", "FINDINGS", "MACHINE", "FAILURE DOMAIN", "ARCHITECTURE", "SYSTEM", "ALLOWS FILES"},
+	}
 	const narrow = 8
 	for _, host := range list {
 		system, claim, cpus, memory := host.Status.System, hostsv1.HostClaim{}, "", ""
@@ -66,7 +68,7 @@ func hostRows(list []hostsv1.Host, withNamespace, wide bool) [][]string {
 		}
 		row := []string{
 			host.Namespace, host.Name, host.Spec.Address, state, claim.Cluster, cpus, memory, strings.Join(slices.Compact(checks), ","),
-			claim.Machine, host.Spec.FailureDomain, system.Architecture, system.OperatingSystem,
+			claim.Machine, host.Spec.FailureDomain, system.Architecture, system.OperatingSystem, strconv.FormatBool(host.Spec.AllowFiles),
 		}
 		rows = append(rows, row)
 	}

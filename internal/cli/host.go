@@ -24,7 +24,8 @@ func (t *tool) hostCommand() *cobra.Command {
 	return commandGroup("host", "Manage the Linux hosts (bare metal or VMs) on which clusters run",
 		`  slipway host add admin@10.0.0.11 admin@10.0.0.12 admin@10.0.0.13 --key ~/.ssh/fleet
   slipway host list`,
-		t.hostAddCommand(), t.hostListCommand(), t.hostCheckCommand(), t.hostMaintainCommand(), t.hostReleaseCommand(), t.hostRemoveCommand())
+		t.hostAddCommand(), t.hostListCommand(), t.hostCheckCommand(), t.hostAllowFilesCommand(), t.hostMaintainCommand(),
+		t.hostReleaseCommand(), t.hostRemoveCommand())
 }
 
 func (t *tool) hostAddCommand() *cobra.Command {
@@ -78,6 +79,7 @@ returns with its data. If several servers of a cluster have moved, add them in o
 	f.StringVar(&request.FailureDomain, "failure-domain", "", "failure domain of the Hosts, such as a rack")
 	f.StringVar(&request.NodeAddress, "node-address", "", "IPv4 address of the host in the cluster (default: that in the endpoint's network, else that of SSH)")
 	f.StringSliceVar(&request.IgnoreChecks, "ignore-check", nil, "accept the errors of a check: "+strings.Join(inventory.IgnorableChecks(), ", ")+"; repeatable")
+	f.BoolVar(&request.AllowFiles, "allow-files", false, "let Clusters write files, set sysctls and load kernel modules, which makes their editors root on the Hosts")
 	f.BoolVar(&request.AcceptNewKeys, "accept-new-keys", false, "trust unknown host keys without asking, but never changed ones")
 	f.StringArrayVar(&request.HostKeys, "host-key", nil, "fingerprint SHA256:... of a host key to trust, also a changed one; repeatable")
 	_ = command.RegisterFlagCompletionFunc("ignore-check", cobra.FixedCompletions(inventory.IgnorableChecks(), cobra.ShellCompDirectiveNoFileComp))

@@ -107,6 +107,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host add":           {{hostileText}, {server.address, "--key", hostileText}, {server.address, "--label", hostileText}},
 		"slipway host list":          {{}, {"-A", "-o", "wide"}, {"-o", "yaml"}},
 		"slipway host check":         {{hostileName}, {hostileText}},
+		"slipway host allow-files":   {{hostileName}, {hostileName, "--withdraw"}, {"--cluster", hostileName}, {"--cluster", hostileText}, {hostileText}},
 		"slipway host maintain":      {{hostileName, "--timeout=1ms"}, {hostileName, "--done", "--timeout=1ms"}, {hostileText}},
 		"slipway repair machine":     {{hostileName, "--timeout=1ms"}, {hostileText}},
 		"slipway rollout reboot":     {{hostileName}, {hostileName, "--cancel"}},

@@ -16,6 +16,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/machines/repair"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
@@ -142,7 +143,11 @@ func (s *Simulator) needOf(cluster *clusterv1.Cluster, machine *clusterv1.Machin
 	if found := s.providerObject(cluster.Spec.InfrastructureRef, cluster.Namespace); found != nil && refersTo(cluster.Spec.InfrastructureRef, hostClusterKind) {
 		infrastructure = s.Store.Typed(found.Unstructured).(*hostsv1.HostCluster).Spec
 	}
-	return hosts.NeedOf(cluster, infrastructure, own.Spec.HostMachineSettings, machines.IsControlPlane(machine), machine.Spec.FailureDomain)
+	need := hosts.NeedOf(cluster, infrastructure, own.Spec.HostMachineSettings, machines.IsControlPlane(machine), machine.Spec.FailureDomain)
+	if config := s.providerObject(machine.Spec.Bootstrap.ConfigRef, machine.Namespace); config != nil {
+		need.Files = route.Change{To: route.Target{Bootstrap: route.PartOf(config)}}.BringsFiles()
+	}
+	return need
 }
 
 // allowRepair answers an owner that wants to replace a failed Machine. Only a free Host changes a refusal of the real provider.

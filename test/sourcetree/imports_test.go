@@ -55,7 +55,7 @@ var leaves = map[string][]string{
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
 	"providers/docker/operations": {
-		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy",
+		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy", "model/safety/nodefiles",
 	},
 	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "model/credentials/personal", "providers/cloudconfig"},
 }

@@ -43,6 +43,8 @@ func Controller() engine.Controller[Snapshot, Status] {
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(watchedClusterFields),
 			gates.Input(nil),
+			gates.HostsInput(nil),
+			engine.Watches(&clusterv1.Machine{}, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }), // their Hosts report
 			gates.SettingsInput(func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }),
 			engine.Watches(&clusterv1.ClusterClass{}, clustersOfClass).WhenChanged(watchedClassFields),
 			engine.Watches(&clusterv1.MachineDeployment{}, labeledCluster).WhenChanged(watchedWorkersFields),

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
@@ -54,6 +55,8 @@ type Snapshot struct {
 	Workers []Workers
 	// OtherWorkers belong to the Cluster, but not to its topology.
 	OtherWorkers []Workers
+	// RefusingHosts do not allow files; see gates.RefusingHosts.
+	RefusingHosts map[string][]string `json:",omitempty"`
 	// HealthChecks are the MachineHealthChecks of the topology.
 	HealthChecks []*clusterv1.MachineHealthCheck
 	// Replaced are the templates of machines, and bootstrap configurations of pools, that this controller created and no longer uses.
@@ -107,6 +110,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		}
 		if settings.MayFollow(all, cluster) {
 			snapshot.CommitEnds = ends
+		}
+	}
+	if cluster.Spec.InfrastructureRef.Kind == hostsv1.HostClusterKind {
+		if snapshot.RefusingHosts, err = gates.RefusingHosts(ctx, reader, cluster); err != nil {
+			return snapshot, err
 		}
 	}
 	o := &observer{ctx: ctx, reader: reader, snapshot: &snapshot}

@@ -13,6 +13,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
@@ -124,7 +125,10 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	c := &changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}
 	refusal, warnings := c.checkValues(wanted)
 	if refusal != "" {
-		return c.scaleOnly(wanted, refusal), found
+		return c.scaleOnly(wanted, clusterv1.ReconcileFailedReason, refusal), found
+	}
+	if refusal := c.filesRefusal(wanted); refusal != "" {
+		return c.scaleOnly(wanted, hostsv1.FilesNotAllowedReason, refusal), found
 	}
 	const mostWarnings = 5
 	found.warning = plan.JoinFirst(append(warnings, wanted.Warnings...), mostWarnings, "; ")

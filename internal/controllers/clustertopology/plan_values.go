@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
@@ -125,7 +124,7 @@ func (c *changes) changedInfrastructure(wanted *unstructured.Unstructured) strin
 }
 
 // scaleOnly passes on nothing but the numbers of machines. Repairs need no change here, because they use the existing templates.
-func (c *changes) scaleOnly(wanted topology.Objects, refusal string) plan.Decision {
+func (c *changes) scaleOnly(wanted topology.Objects, reason, refusal string) plan.Decision {
 	// Further control planes may need the refused endpoint, and a smaller group the refused new one.
 	if c.ControlPlane != nil && c.changedInfrastructure(wanted.Infrastructure) == "" {
 		c.applyReplicas(c.ControlPlane.Unstructured, wanted.ControlPlane)
@@ -142,5 +141,5 @@ func (c *changes) scaleOnly(wanted topology.Objects, refusal string) plan.Decisi
 	if len(c.actions) > 0 {
 		return plan.Act("ApplyingClusterClass", "", c.actions...)
 	}
-	return plan.Block(clusterv1.ReconcileFailedReason, refusal)
+	return plan.Block(reason, refusal)
 }

@@ -38,6 +38,7 @@ func Controller() engine.Controller[Snapshot, controlplanev1.KubeadmControlPlane
 			gates.Input(controlPlaneOfCluster),
 			gates.ClusterInput(controlPlaneOfCluster),
 			gates.SettingsInput(controlPlaneOfCluster),
+			gates.HostsInput(controlPlaneOfCluster),
 			engine.Watches(&clusterv1.Machine{}, controlPlanesOfMachine),
 			engine.Watches(&bootstrapv1.KubeadmConfig{}, controlPlaneOfMachineObject),
 			engine.WatchesContract("InfraMachineTemplate", controlPlanesOfTemplate),

@@ -192,7 +192,7 @@ func scaleUp(s *state) *plan.Decision {
 		if problems := removalBlockers(s, nil); len(problems) > 0 {
 			return waitFor(s, "no Machine is replaced before all are healthy: %s", firstReasons(problems))
 		}
-		if hold := holdForWindow(s); hold != nil {
+		if hold := holdForWindow(s, s.Gate); hold != nil {
 			return hold
 		}
 	} else {
@@ -289,7 +289,7 @@ func scaleDown(s *state) *plan.Decision {
 			return waitFor(s, "Machine %s is deleted when all others are healthy: %s", machine.Name, firstReasons(problems))
 		}
 	}
-	if hold := holdForWindow(s); hold != nil && surplus == 0 {
+	if hold := holdForWindow(s, s.Gate); hold != nil && surplus == 0 {
 		return hold
 	}
 	if decision := moveLeader(s, machine); decision != nil {

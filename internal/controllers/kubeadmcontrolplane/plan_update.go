@@ -98,7 +98,7 @@ func updateMachine(s *state, machine *machineState) *plan.Decision {
 	if problems := restartBlockers(s, machine); len(problems) > 0 {
 		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, fmt.Sprintf("Machine %s is updated next, but has to wait: %s", machine.Name, firstReasons(problems))))
 	}
-	if hold := holdForWindow(s); hold != nil && !machine.update.Active() {
+	if hold := holdForWindow(s, s.Gate.ForUpdate(machine.route != nil && machine.route.BringsFiles())); hold != nil && !machine.update.Active() {
 		return hold
 	}
 	if decision := updateClusterConfiguration(s); decision != nil {

@@ -7,16 +7,17 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // holdForWindow is the last check before the replacement or update of a Machine starts, so that users learn of other obstacles before the
 // window. It returns nil if the work may start.
-func holdForWindow(s *state) *plan.Decision {
-	if slices.ContainsFunc(s.active, s.cannotWait) {
+func holdForWindow(s *state, gate windows.Gate) *plan.Decision {
+	if gate.WithoutRefusal == nil && slices.ContainsFunc(s.active, s.cannotWait) { // no urgency gives a permission
 		return nil
 	}
-	return s.Gate.Hold()
+	return gate.Hold()
 }
 
 // cannotWait reports whether an outdated Machine passes a closed gate: a failed update has left it broken, or its certificates expire soon.

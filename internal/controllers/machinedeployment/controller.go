@@ -30,6 +30,8 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineDeploymentStatus]
 			gates.Input(deploymentsOfCluster),
 			gates.ClusterInput(deploymentsOfCluster),
 			gates.SettingsInput(deploymentsOfCluster),
+			gates.HostsInput(deploymentsOfCluster),
+			gates.TemplatesInput(),
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),

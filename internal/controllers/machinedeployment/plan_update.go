@@ -7,6 +7,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -76,7 +77,7 @@ func delegate(s state) *plan.Decision {
 	}
 	if reported := conditions.Find(s.newSet.Status.Conditions, clusterv1.MachinesUpToDateCondition); reported != nil {
 		switch reported.Reason {
-		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason, maintenancev1.NoWindowReason:
+		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason, maintenancev1.NoWindowReason, hostsv1.FilesNotAllowedReason:
 			return new(asBlockOf(s.newSet.MachineSet, plan.Block(reported.Reason, reported.Message)))
 		case clusterv1.InPlaceUpdatingReason, maintenancev1.WaitingForWindowReason, configv1.WaitingForSettingsReason:
 			decided := plan.Wait(reported.Reason, reported.Message)

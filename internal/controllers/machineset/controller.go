@@ -32,6 +32,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineSetStatus] {
 			gates.Input(setsOfCluster),
 			gates.ClusterInput(setsOfCluster),
 			gates.SettingsInput(setsOfCluster),
+			gates.HostsInput(setsOfCluster),
 			engine.Watches(&clusterv1.MachineDeployment{}, setsOfDeployment),
 			engine.WatchesContract("BootstrapConfigTemplate", setsOfTemplate),
 			engine.WatchesContract("InfraMachineTemplate", setsOfTemplate),

@@ -11,6 +11,7 @@ import (
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -40,6 +41,7 @@ func rollOutInPlace(s state) plan.Decision {
 		return plan.Block(inplace.NotPossibleReason, s.Update.problem()+"; create it, or correct spec.template of "+templateOwner(s.Snapshot))
 	}
 	routes, obstacle, pending := chooseRoutes(s)
+	s.Gate = s.Gate.ForUpdate(slices.ContainsFunc(routes, route.Route.BringsFiles))
 	mixed := slices.ContainsFunc(s.active, func(machine *clusterv1.Machine) bool { return differs(s, machine, s.MachineSet.Spec.Template) })
 	switch {
 	case obstacle != "" && strategy == inplace.Only && !s.onDelete:
@@ -321,7 +323,7 @@ func withinBudget(s state, routes []route.Route) plan.Decision {
 
 var updateReasons = []string{
 	clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason,
-	maintenancev1.WaitingForWindowReason, maintenancev1.NoWindowReason, configv1.WaitingForSettingsReason,
+	maintenancev1.WaitingForWindowReason, maintenancev1.NoWindowReason, configv1.WaitingForSettingsReason, hostsv1.FilesNotAllowedReason,
 }
 
 // updateCondition passes the state of a rollout in place to the MachineDeployment; nil if there is nothing to report.

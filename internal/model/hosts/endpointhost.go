@@ -3,6 +3,7 @@
 package hosts
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 )
 
 // FixedControlPlane is the consequence of the endpoint type Host.
@@ -50,7 +52,9 @@ func ChooseEndpoint(cluster *clusterv1.Cluster, spec hostsv1.HostClusterSpec, al
 			}
 		}
 		need := NeedOf(cluster, spec, hostsv1.HostMachineSettings{}, true, "")
-		host := need.Spare(Unreserved(all, others), rivals)
+		withFiles := need
+		withFiles.Files = nodefiles.Expected(cluster)
+		host := cmp.Or(withFiles.Spare(Unreserved(all, others), rivals), need.Spare(Unreserved(all, others), rivals))
 		if host == nil {
 			return clusterv1.APIEndpoint{}, "it is the address of the control plane's Host, and " + need.Explain(all)
 		}
@@ -77,6 +81,8 @@ func (n Need) explainFixed(all []hostsv1.Host) string {
 		return "no Host has the cluster's endpoint " + n.EndpointHost + "; add one at that address with slipway host add"
 	case n.EndpointTaken(all):
 		return FixedControlPlane + "; keep one replica, and undo the change or make it in place (slipway upgrade cluster --in-place)"
+	case n.obstacle(&all[at]) == notAllowingFiles:
+		return FilesRefusal(all[at].Namespace, []string{all[at].Name})
 	}
 	return "the control plane needs Host " + all[at].Name + ", which has the cluster's endpoint: " + n.obstacle(&all[at])
 }

@@ -37,6 +37,8 @@ type Need struct {
 	EndpointHost string
 	// Ranges are the addresses of Pods and Services.
 	Ranges []netip.Prefix
+	// Files is true if the machine gets files that its Host has to allow.
+	Files bool
 
 	cluster, identity, site string
 	// network is an address in the network of the nodes. It and endpoint are invalid if they are unknown.
@@ -130,6 +132,14 @@ func occupation(host *hostsv1.Host) (why string, passes bool) {
 // Mismatch returns why a Host does not meet the requirements, in words that follow its name; empty if it does. It judges a Host that
 // has never answered by its spec alone.
 func (n Need) Mismatch(host *hostsv1.Host) string {
+	why := n.mismatchWithoutFiles(host)
+	if why == "" && n.Files && !host.Spec.AllowFiles {
+		return notAllowingFiles
+	}
+	return why
+}
+
+func (n Need) mismatchWithoutFiles(host *hostsv1.Host) string {
 	if host.Spec.Site != n.site {
 		return fmt.Sprintf("at the site %q, not %q", host.Spec.Site, n.site)
 	}
@@ -182,8 +192,9 @@ func tooSmallForControlPlane(system hostsv1.HostSystem) string {
 	return ""
 }
 
+// obstacle blames the permission for files only if nothing else is in the way.
 func (n Need) obstacle(host *hostsv1.Host) string {
-	return cmp.Or(n.Mismatch(host), Busy(host), "chosen by another machine")
+	return cmp.Or(n.mismatchWithoutFiles(host), Busy(host), n.Mismatch(host), "chosen by another machine")
 }
 
 // Explain returns why none of the Hosts of a namespace can be claimed, with one clause for each cause.
@@ -212,5 +223,12 @@ func (n Need) Explain(all []hostsv1.Host) string {
 		}
 		causes[i] = fmt.Sprintf("%s: %s", cause, strings.Join(list, ", "))
 	}
-	return fmt.Sprintf("no Host fits (%s); add one with slipway host add", strings.Join(causes, "; "))
+	message := fmt.Sprintf("no Host fits (%s); add one with slipway host add", strings.Join(causes, "; "))
+	if n.Files {
+		message += " --allow-files"
+	}
+	if refusing := names[notAllowingFiles]; len(refusing) > 0 {
+		message += ", or " + allowFiles(all[0].Namespace, slices.Sorted(slices.Values(refusing)))
+	}
+	return message
 }

@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
@@ -56,27 +57,28 @@ func TestVariablesOfBuiltinClasses(t *testing.T) {
 	file := func(path, mode, content string) string {
 		return `{"content":"` + content + `","owner":"root:root","path":"` + path + `","permissions":"` + mode + `"}`
 	}
+	marker := file(nodefiles.Marker, "0644", `This machine has files from the variables of its Cluster.\n`)
 	for _, test := range []struct {
 		variables, overrides string
 		want                 map[string]string
 	}{
 		{`files: [{path: /b, secret: {name: s, key: k}}, {path: /a, content: "", permissions: "755"}]`, "", map[string]string{
 			kubeadm + "files": `[{"owner":"root:root","path":"/a","permissions":"755"},` +
-				`{"contentFrom":{"secret":{"key":"k","name":"s"}},"owner":"root:root","path":"/b","permissions":"0600"}]`,
+				`{"contentFrom":{"secret":{"key":"k","name":"s"}},"owner":"root:root","path":"/b","permissions":"0600"},` + marker + "]",
 			components + "apiServer.extraVolumes": "null", components + "scheduler": "null",
 		}},
 		{`files: [{path: /a, content: x}, {path: /b, content: x}]`, `groupFiles: [{path: /b, content: z}]`, map[string]string{
-			worker + "files":             "[" + file("/a", "0644", "x") + "," + file("/b", "0644", "x") + "]",
-			"b spec.template.spec.files": "[" + file("/a", "0644", "x") + "," + file("/b", "0644", "z") + "]",
+			worker + "files":             "[" + file("/a", "0644", "x") + "," + file("/b", "0644", "x") + "," + marker + "]",
+			"b spec.template.spec.files": "[" + file("/a", "0644", "x") + "," + file("/b", "0644", "z") + "," + marker + "]",
 		}},
 		{policy + `, schedulerFlags: {v: 2}, apiServerFlags: {v: 3}`, "", map[string]string{
-			kubeadm + "files": "[" + file("/etc/kubernetes/control-plane/a", "0644", "x") + "]", worker + "files": "null",
+			kubeadm + "files": "[" + file("/etc/kubernetes/control-plane/a", "0644", "x") + "," + marker + "]", worker + "files": "null",
 			components + "apiServer.extraVolumes": volumes, components + "controllerManager": `{"extraVolumes":` + volumes + "}",
 			components + "scheduler":           `{"extraArgs":[{"name":"v","value":"2"}],"extraVolumes":` + volumes + "}",
 			components + "apiServer.extraArgs": `[{"name":"v","value":"3"}]`,
 		}},
 		{`sysctls: {fs.inotify.max_user_watches: 10485760, net.ipv4.tcp_rmem: "1 2 3"}, kernelModules: [nbd, ip_vs]`, "", map[string]string{
-			worker + "files": "[" + file(builtin.ModulesFile, "0644", `nbd\nip_vs\n`) + "," +
+			worker + "files": "[" + marker + "," + file(builtin.ModulesFile, "0644", `nbd\nip_vs\n`) + "," +
 				file(builtin.SysctlFile, "0644", `fs.inotify.max_user_watches = 10485760\nnet.ipv4.tcp_rmem = 1 2 3\n`) + "]",
 		}},
 		{`kubeletConfig: {maxPods: 50, podPidsLimit: 4000000}`, "", map[string]string{

@@ -20,6 +20,8 @@ type Updater interface {
 	// Metadata and Adapt treat a cloud-config as the machine's bootstrap did.
 	Metadata() cloudconfig.Metadata
 	Adapt([]cloudconfig.Step) []cloudconfig.Step
+	// CheckFiles returns an error unless the machine's owner allows files from the variables of a Cluster.
+	CheckFiles(ctx context.Context) error
 	// HasPrograms reports whether the machine's programs are from this version and node image.
 	HasPrograms(version, image string) bool
 	// Source identifies the content of the image or bundle, which can be built again under its name; empty if it is not at hand.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -141,4 +142,12 @@ func decodeContent(encoding, content string, left int) ([]byte, error) {
 		return nil, tooMuch
 	}
 	return plain, nil
+}
+
+// Writes reports whether some step writes the file with this path.
+func Writes(steps []Step, path string) bool {
+	return slices.ContainsFunc(steps, func(step Step) bool {
+		file, ok := step.(WriteFile)
+		return ok && file.Path == path
+	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
@@ -34,6 +35,11 @@ const (
 func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepare) error {
 	if inplace.RecordOf(on.machine).ID != prepare.ID {
 		return nil // from a stale cache; it would remove the present attempt
+	}
+	if nodefiles.Brings(prepare.Old.Files, prepare.New.Files) {
+		if err := on.node.Updater.CheckFiles(ctx); err != nil {
+			return err
+		}
 	}
 	in, err := o.readInput(ctx, on.machine, prepare)
 	if err != nil {

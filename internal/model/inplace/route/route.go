@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -110,6 +111,13 @@ func (c Change) Fields() string {
 	}
 	fields = slices.Concat(fields, changedFields(c.From.Bootstrap, c.To.Bootstrap), changedFields(c.From.Infrastructure, c.To.Infrastructure))
 	return plan.JoinFirst(fields, 3, ", ")
+}
+
+// BringsFiles reports whether the Machine would get files that its Host has to allow.
+func (c Change) BringsFiles() bool {
+	before, _ := c.From.Bootstrap.Config() // other kinds have no such files
+	after, _ := c.To.Bootstrap.Config()
+	return nodefiles.Brings(before.Files, after.Files)
 }
 
 // Way describes the Route in a message about its Machine.

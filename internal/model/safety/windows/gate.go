@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -37,6 +38,23 @@ type Gate struct {
 	MaxAge time.Duration
 	// AwaitsSettings is true if no window closes the gate, but a setting that decides how the work is done.
 	AwaitsSettings bool
+	// WithoutRefusal is set if Hosts that do not allow files close the gate. It is the gate without them.
+	WithoutRefusal *Gate `json:",omitempty"`
+}
+
+// Refusing closes the gate because of Hosts that do not allow files.
+func (g Gate) Refusing(message string) Gate {
+	refused := g
+	refused.Closed, refused.Message, refused.WithoutRefusal = true, message, &g
+	return refused
+}
+
+// ForUpdate returns the gate for an update in place, which needs the permission of Hosts only for new files.
+func (g Gate) ForUpdate(bringsFiles bool) Gate {
+	if g.WithoutRefusal != nil && !bringsFiles {
+		return *g.WithoutRefusal
+	}
+	return g
 }
 
 // Selects reports whether a policy applies to a Cluster. With an invalid selector it applies to its whole namespace, and keeps that closed.
@@ -162,6 +180,8 @@ func (g Gate) Hold() *plan.Decision {
 	switch {
 	case !g.Closed:
 		return nil
+	case g.WithoutRefusal != nil:
+		return new(plan.Block(hostsv1.FilesNotAllowedReason, g.Message).RecheckAt(g.Recheck))
 	case g.AwaitsSettings:
 		return new(plan.Wait(configv1.WaitingForSettingsReason, g.Message).AsPlanned().RecheckAt(g.Recheck))
 	case g.Opens.IsZero():
@@ -177,7 +197,7 @@ func IsHold(reason string) bool {
 
 // ReasonOr passes the reason of a hold on to a condition, which otherwise has its usual one.
 func ReasonOr(reason, usual string) string {
-	if IsHold(reason) || reason == configv1.WaitingForSettingsReason {
+	if IsHold(reason) || reason == configv1.WaitingForSettingsReason || reason == hostsv1.FilesNotAllowedReason {
 		return reason
 	}
 	return usual

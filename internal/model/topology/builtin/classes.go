@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 )
 
 // The names of the current classes, and of their first version.
@@ -83,7 +84,7 @@ func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
 		"name": name, "prefix": prefix, "hosts": latest == Hosts, "containers": latest == Containers, "memory": latest == Memory,
 		"machineLabel": machineLabel.String(), "components": []string{"apiServer", "controllerManager", "scheduler"},
 		"controlPlaneFolder": ControlPlaneFolder, "patchesFolder": PatchesFolder, "kubeletPatchFile": KubeletPatchFile,
-		"sysctlFile": SysctlFile, "modulesFile": ModulesFile, "needsEncoding": needsEncoding.String(),
+		"markerFile": nodefiles.Marker, "sysctlFile": SysctlFile, "modulesFile": ModulesFile, "needsEncoding": needsEncoding.String(),
 	}))
 	for document := range strings.SplitSeq(text.String(), "\n---\n") {
 		object := &unstructured.Unstructured{}

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 )
 
 // The paths that the current classes give a meaning.
@@ -15,7 +17,7 @@ const (
 	ControlPlaneFolder = "/etc/kubernetes/control-plane"
 	// PatchesFolder has kubeadm's patches. KubeletPatchFile is the variable kubeletConfig.
 	PatchesFolder    = "/etc/kubernetes/slipway-patches"
-	KubeletPatchFile = PatchesFolder + "/kubeletconfiguration+merge.json"
+	KubeletPatchFile = nodefiles.KubeletPatch
 	// SysctlFile and ModulesFile are the variables sysctls and kernelModules.
 	SysctlFile  = "/etc/sysctl.d/zz-slipway-cluster.conf"
 	ModulesFile = "/etc/modules-load.d/slipway-cluster.conf"

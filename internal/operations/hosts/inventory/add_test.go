@@ -56,12 +56,13 @@ func TestAddStoresOnlyHostsThatWork(t *testing.T) {
 func TestAddAgainKeepsClaimAndSettings(t *testing.T) {
 	b := newBench(t)
 	s := b.startHost("one", b.key)
-	host := must(b.add(AddRequest{AcceptNewKeys: true, Labels: []string{"a=1"}, FailureDomain: "a"}, s))[0]
+	host := must(b.add(AddRequest{AcceptNewKeys: true, Labels: []string{"a=1"}, FailureDomain: "a", AllowFiles: true}, s))[0]
 	claim := hostsv1.HostClaim{ID: "id", Phase: hostsv1.ClaimActive}
 	host.Spec.Claim = &claim
 	b.ok(b.Client.Update(t.Context(), &host))
 	again := must(b.Add(t.Context(), AddRequest{Destinations: []string{s.address}, Labels: []string{"b=2"}}))[0]
-	if *again.Spec.Claim != claim || again.Spec.SSHServer != host.Spec.SSHServer || len(again.Labels) != 2 || again.Spec.FailureDomain != "a" {
+	if *again.Spec.Claim != claim || again.Spec.SSHServer != host.Spec.SSHServer || len(again.Labels) != 2 || again.Spec.FailureDomain != "a" ||
+		!again.Spec.AllowFiles {
 		t.Errorf("updated Host: %+v", again)
 	}
 	_, err := b.add(AddRequest{Name: "renamed"}, s)

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -39,11 +40,11 @@ type Layout struct {
 func LayoutOf(cluster *clusterv1.Cluster, objects topology.Objects) (*Layout, error) {
 	layout, err := newLayout(cluster, objects.Infrastructure)
 	if err == nil {
-		err = layout.addGroup(objects.ControlPlane, objects.ControlPlaneMachines)
+		err = layout.addGroup(objects.ControlPlane, objects.ControlPlaneMachines, objects.ControlPlane)
 	}
 	for _, workers := range objects.Workers {
 		if err == nil {
-			err = layout.addGroup(workers.Object, workers.Infrastructure)
+			err = layout.addGroup(workers.Object, workers.Infrastructure, workers.Bootstrap)
 		}
 	}
 	return layout, err
@@ -59,8 +60,8 @@ func newLayout(cluster *clusterv1.Cluster, infrastructure *unstructured.Unstruct
 	return layout, decode(infrastructure, &layout.Infrastructure, "spec")
 }
 
-// addGroup adds a control plane or a MachineDeployment, unless its machine template is nil or of another provider.
-func (l *Layout) addGroup(owner, template *unstructured.Unstructured) error {
+// addGroup adds a control plane or a MachineDeployment, unless its machine template is nil or of another provider. config has its files.
+func (l *Layout) addGroup(owner, template, config *unstructured.Unstructured) error {
 	if !isKind(template, hostsv1.HostMachineTemplateKind) {
 		return nil
 	}
@@ -73,10 +74,9 @@ func (l *Layout) addGroup(owner, template *unstructured.Unstructured) error {
 		replicas = 1
 	}
 	domain, _, _ := unstructured.NestedString(owner.Object, "spec", "template", "spec", "failureDomain")
-	l.Groups = append(l.Groups, Group{
-		Title: owner.GetKind() + " " + owner.GetName(), Replicas: int(replicas),
-		Need: hosts.NeedOf(l.Cluster, l.Infrastructure, settings, owner.GetKind() != clusterv1.MachineDeploymentKind, domain),
-	})
+	need := hosts.NeedOf(l.Cluster, l.Infrastructure, settings, owner.GetKind() != clusterv1.MachineDeploymentKind, domain)
+	need.Files = nodefiles.Marked(nodefiles.In(config))
+	l.Groups = append(l.Groups, Group{Title: owner.GetKind() + " " + owner.GetName(), Replicas: int(replicas), Need: need})
 	return nil
 }
 

@@ -29,6 +29,8 @@ type AddRequest struct {
 	Labels                           []string
 	Site, FailureDomain, NodeAddress string
 	IgnoreChecks                     []string
+	// AllowFiles sets spec.allowFiles.
+	AllowFiles bool
 	// AcceptNewKeys trusts unknown host keys. HostKeys are fingerprints to trust, also of changed keys.
 	AcceptNewKeys bool
 	HostKeys      []string

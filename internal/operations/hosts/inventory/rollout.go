@@ -105,7 +105,11 @@ func (r Rollout) groups(tree clustertree.Tree, read clustertree.TemplateReader) 
 		if template, err = read(kind, cmp.Or(named, name)); template == nil { // the command reports a missing one
 			return
 		}
-		if err = layout.addGroup(owner, template); err == nil {
+		config := owner
+		if bootstrap, found, _ := unstructured.NestedMap(owner.Object, append(path, "spec", "bootstrap", "configRef")...); found {
+			config, _ = read(clustertree.ReferenceKind(bootstrap), fmt.Sprint(bootstrap["name"])) // without it, only the controllers check the files
+		}
+		if err = layout.addGroup(owner, template, config); err == nil {
 			all := r.Restart != nil || named != "" && named != name
 			stays := r.inPlace(owner, all)
 			groups = append(groups, newRolling(layout.Groups[len(layout.Groups)-1], owner, tree, members, func(machine clusterv1.Machine) bool {

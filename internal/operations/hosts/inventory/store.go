@@ -86,7 +86,7 @@ func (a *addition) fill(host *hostsv1.Host, c *candidate) {
 		spec.Jump = new(c.jump.spec())
 	}
 	spec.NodeAddress, spec.FailureDomain = cmp.Or(r.NodeAddress, spec.NodeAddress), cmp.Or(r.FailureDomain, spec.FailureDomain)
-	spec.Site = cmp.Or(r.Site, spec.Site)
+	spec.Site, spec.AllowFiles = cmp.Or(r.Site, spec.Site), r.AllowFiles || spec.AllowFiles
 	for _, check := range r.IgnoreChecks {
 		if !slices.Contains(spec.IgnoreChecks, hostsv1.Check(check)) {
 			spec.IgnoreChecks = append(spec.IgnoreChecks, hostsv1.Check(check))

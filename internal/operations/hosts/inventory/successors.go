@@ -12,10 +12,12 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -62,6 +64,7 @@ func ForecastSuccessors(ctx context.Context, c client.Reader, cluster *clusterv1
 			forecast.vacate(&all[at], machine.Name)
 		}
 		need := hosts.NeedOf(cluster, infrastructure.Spec, object.Spec.HostMachineSettings, machines.IsControlPlane(machine), "")
+		need.Files = hasFiles(ctx, c, machine)
 		if need.ControlPlane {
 			controlPlanes = append(controlPlanes, need)
 		} else {
@@ -73,6 +76,12 @@ func ForecastSuccessors(ctx context.Context, c client.Reader, cluster *clusterv1
 	}
 	forecast.place(slices.Concat(controlPlanes, workers), all)
 	return forecast, nil
+}
+
+// hasFiles reports whether a Machine has files that the Host of its successor has to allow.
+func hasFiles(ctx context.Context, c client.Reader, machine *clusterv1.Machine) bool {
+	config, key := &bootstrapv1.KubeadmConfig{}, client.ObjectKey{Namespace: machine.Namespace, Name: machine.Spec.Bootstrap.ConfigRef.Name}
+	return key.Name != "" && c.Get(ctx, key, config) == nil && nodefiles.Marked(config.Spec.Files)
 }
 
 // vacate gives a copy of a Host the state that it has after the deletion of its Machine.

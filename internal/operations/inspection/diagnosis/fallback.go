@@ -54,7 +54,7 @@ var providerReasons = []string{"NoProvider", clusterv1.ProviderUnavailableReason
 var blockedReasons = []string{
 	"ImageNotAvailable", "NameTaken", "ContainerEngineUnavailable", "BootstrapFailed", containerDeletedReason, "KubeletRestarting",
 	clusterv1.ReconcileFailedReason, clusterv1.RotationBlockedReason, clusterv1.RestoreBlockedReason, addonsv1.WrongSecretTypeReason, "InvalidManifest",
-	hostsv1.NoHostFitsReason, hostsv1.HostLostReason, hostsv1.BundleNotAvailableReason,
+	hostsv1.NoHostFitsReason, hostsv1.HostLostReason, hostsv1.BundleNotAvailableReason, hostsv1.FilesNotAllowedReason,
 	configv1.SettingsRefusedReason, helmv1.WaveStoppedReason, helmv1.HelmInstallOrUpgradeFailedReason,
 }
 

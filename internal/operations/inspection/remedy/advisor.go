@@ -141,6 +141,11 @@ func (a Advisor) suggestDirect(cause diagnosis.Problem) []Suggestion {
 	case cause.Condition.Reason == configv1.WaitingForSettingsReason && a.Tree.Cluster != nil:
 		name, namespace := a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)
 		return []Suggestion{run("slipway describe cluster %s%s", name, namespace), run("kubectl get clustersettings%s", namespace)}
+	case cause.Condition.Reason == hostsv1.FilesNotAllowedReason:
+		return []Suggestion{
+			advice("do what the message says; to see which Hosts allow files:"),
+			run("slipway host list -o wide%s", operations.NamespaceFlag(cause.GetNamespace())),
+		}
 	case cause.Condition.Reason == starts.WaitingReason:
 		return []Suggestion{advice("see how far the other clusters are:"), run("slipway get clusters --all-namespaces")}
 	case cause.Condition.Type == configv1.SettingsAppliedCondition:

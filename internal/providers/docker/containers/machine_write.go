@@ -116,6 +116,18 @@ func (c *Client) checkPolicy(ctx context.Context, image string, mounts []Mount) 
 	return allowed.CheckImage(image)
 }
 
+// CheckFiles returns an error if the administrator does not allow files from the variables of a Cluster.
+func (c *Client) CheckFiles(ctx context.Context) error {
+	if c.policy == nil {
+		return nil
+	}
+	allowed, err := c.policy(ctx)
+	if err != nil {
+		return err
+	}
+	return allowed.CheckFiles()
+}
+
 // checkNameTaken returns *NameTakenError if the machine's container name belongs to another object.
 func (c *Client) checkNameTaken(found Machine, spec MachineSpec, object string) error {
 	name := c.MachineName(spec.Key)

@@ -31,6 +31,8 @@ func (u updater) Adapt(steps []cloudconfig.Step) []cloudconfig.Step {
 	return cloudconfig.WithProviderID(cloudconfig.WithQuickStaticPods(operations.KeepIPv6(steps, u.container)), u.ProviderID)
 }
 
+func (u updater) CheckFiles(ctx context.Context) error { return u.docker.CheckFiles(ctx) }
+
 func (u updater) HasPrograms(version, image string) bool {
 	present, updated := u.DockerMachine.Annotations[inplace.ImageAnnotation]
 	if !updated {

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -142,6 +143,11 @@ func (o *Operator) startBootstrap(ctx context.Context, docker *containers.Client
 	})
 	if err != nil {
 		return errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s: %w", secretKey(operation), err)}
+	}
+	if cloudconfig.Writes(steps, nodefiles.Marker) {
+		if err := docker.CheckFiles(ctx); err != nil {
+			return err
+		}
 	}
 	if err := o.agent.SendFor(ctx, access.Node{Name: node.Name(), Stream: node.Stream}, steps); err != nil {
 		return err

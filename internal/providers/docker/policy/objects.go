@@ -94,8 +94,8 @@ func listObjects() []client.Object {
 				Variables: []admissionv1.Variable{lines(HostPathsKey), lines(ReadOnlyHostPathsKey)},
 				Validations: []admissionv1.Validation{
 					{
-						Expression: fmt.Sprintf(`object.?data.orValue({}).all(k, k in ["%s", "%s", "%s"])`, HostPathsKey, ReadOnlyHostPathsKey, ImagesKey),
-						Message:    fmt.Sprintf("unknown key: use %s, %s and %s", HostPathsKey, ReadOnlyHostPathsKey, ImagesKey),
+						Expression: fmt.Sprintf(`object.?data.orValue({}).all(k, k in ["%s", "%s", "%s", "%s"])`, HostPathsKey, ReadOnlyHostPathsKey, ImagesKey, AllowFilesKey),
+						Message:    "unknown key: use " + knownKeys,
 					},
 					{
 						Expression: `(variables.hostPaths + variables.readOnlyHostPaths).all(p, p == "/" || p.startsWith("/") && !p.matches(r"` + uncleanPattern + `"))`,

@@ -23,11 +23,16 @@ const (
 	ImagesKey = "images"
 )
 
+// AllowFilesKey with the value "true" allows the files of the built-in classes although images are restricted.
+const AllowFilesKey = "allowFiles"
+
+const knownKeys = HostPathsKey + ", " + ReadOnlyHostPathsKey + ", " + ImagesKey + " and " + AllowFilesKey
+
 const where = "ConfigMap kube-system/" + ConfigMapName
 
 // Policy is the parsed ConfigMap. The zero value allows everything.
 type Policy struct {
-	restrictsPaths, restrictsImages bool
+	restrictsPaths, restrictsImages, allowsFiles bool
 
 	hostPaths, readOnlyHostPaths []string
 	// images are the entries as written, and normalizedImages their comparable forms.
@@ -49,8 +54,8 @@ func (e *UnusableError) Error() string { return where + ": " + e.Problem }
 // Parse reads the data of the ConfigMap. It returns *UnusableError for mistakes: a misspelled key must not lift a restriction.
 func Parse(data map[string]string) (Policy, error) {
 	for _, key := range slices.Sorted(maps.Keys(data)) {
-		if !slices.Contains([]string{HostPathsKey, ReadOnlyHostPathsKey, ImagesKey}, key) {
-			return Policy{}, &UnusableError{fmt.Sprintf("unknown key %q: use %s, %s and %s", key, HostPathsKey, ReadOnlyHostPathsKey, ImagesKey)}
+		if !slices.Contains([]string{HostPathsKey, ReadOnlyHostPathsKey, ImagesKey, AllowFilesKey}, key) {
+			return Policy{}, &UnusableError{fmt.Sprintf("unknown key %q: use %s", key, knownKeys)}
 		}
 	}
 	p := Policy{hostPaths: lines(data[HostPathsKey]), readOnlyHostPaths: lines(data[ReadOnlyHostPathsKey]), images: lines(data[ImagesKey])}
@@ -58,6 +63,7 @@ func Parse(data map[string]string) (Policy, error) {
 	_, readOnly := data[ReadOnlyHostPathsKey]
 	p.restrictsPaths = writable || readOnly
 	_, p.restrictsImages = data[ImagesKey]
+	p.allowsFiles = strings.TrimSpace(data[AllowFilesKey]) == "true"
 	if err := p.checkPaths(); err != nil {
 		return Policy{}, err
 	}
@@ -119,6 +125,14 @@ func (p Policy) CheckMount(hostPath string, readOnly bool) error {
 	}
 	return &NotAllowedError{fmt.Sprintf("machines may not mount the host path %q%s, only: %s; read-only with everything below: %s",
 		hostPath, access, list(p.hostPaths), list(p.readOnlyHostPaths))}
+}
+
+// CheckFiles returns *NotAllowedError if machines may not get files from the variables of a Cluster. With any image, its editor is root already.
+func (p Policy) CheckFiles() error {
+	if !p.restrictsImages || p.allowsFiles {
+		return nil
+	}
+	return &NotAllowedError{"images are restricted, so the variables files, groupFiles, sysctls and kernelModules need the entry " + AllowFilesKey + `: "true"`}
 }
 
 // list returns the entries for a message.

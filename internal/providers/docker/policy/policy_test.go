@@ -75,3 +75,17 @@ func TestUnusablePolicies(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesNeedAnEntryWhereImagesAreRestricted(t *testing.T) {
+	for want, all := range map[bool][]map[string]string{
+		true:  {nil, {"hostPaths": ""}, {"images": "", "allowFiles": "true\n"}},
+		false: {{"images": ""}, {"images": "kindest/node", "allowFiles": "false"}, {"images": "", "allowFiles": ""}},
+	} {
+		for _, data := range all {
+			policy, err := Parse(data)
+			if refusal := policy.CheckFiles(); err != nil || (refusal == nil) != want {
+				t.Errorf("%q: %v, %v", data, err, refusal)
+			}
+		}
+	}
+}

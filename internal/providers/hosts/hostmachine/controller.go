@@ -35,7 +35,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 	observer := &observer{remote: remote, waiter: &jobs.Waiter{}, own: selfmanaged.Read(os.Getenv)}
 	return engine.Controller[Snapshot, hostsv1.HostMachineStatus]{
 		Name: controllerName, Kind: hosts.MachineKind,
-		Inputs: []engine.Input{
+		Inputs: append([]engine.Input{
 			engine.For(&hostsv1.HostMachine{}),
 			engine.Watches(&hostsv1.HostMachine{}, forControlPlane).WhenChanged(func(object client.Object) string {
 				return fmt.Sprint(startedControlPlane(*object.(*hostsv1.HostMachine)))
@@ -60,7 +60,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 				<-ctx.Done()
 				return nil
 			}),
-		},
+		}, filesInputs()...),
 		Outputs: []engine.Output{
 			engine.Writes(hosts.MachineKind, "patch", "patch status"), engine.Writes(hosts.HostKind, "patch"), engine.Writes(machineKind, "patch", "patch status"),
 			engine.Operates(operations.System), engine.Operates(hostcare.System), engine.WritesWorkload(hosts.NodeKind, "delete"),
@@ -102,7 +102,7 @@ func forControlPlane(ctx context.Context, reader engine.Reader, object client.Ob
 func forMachine(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
 	machine := object.(*clusterv1.Machine)
 	ref := machine.Spec.InfrastructureRef
-	if ref.Kind != hosts.MachineKind.Kind || ref.APIGroup != hosts.MachineKind.Group {
+	if !isOnHost(machine) {
 		return nil
 	}
 	keys := []engine.Key{{Namespace: machine.Namespace, Name: ref.Name}}
@@ -110,6 +110,11 @@ func forMachine(ctx context.Context, reader engine.Reader, object client.Object)
 		keys = append(keys, ofCluster(ctx, reader, machine.Namespace, machine.Spec.ClusterName)...)
 	}
 	return keys
+}
+
+func isOnHost(machine *clusterv1.Machine) bool {
+	ref := machine.Spec.InfrastructureRef
+	return ref.Kind == hosts.MachineKind.Kind && ref.APIGroup == hosts.MachineKind.Group
 }
 
 // machineFingerprint leaves out the conditions that mirror the HostMachine, whose every change would else ask the host again.

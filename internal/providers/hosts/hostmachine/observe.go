@@ -58,6 +58,9 @@ type Snapshot struct {
 	ClosedPorts string
 	// EarlierNodes are the Nodes of other machines on the same host. They are read until the Machine has a Node.
 	EarlierNodes plan.Known[[]corev1.Node]
+	// NeedsFiles is true if the Host has to allow files, and LacksConfig if that is not known yet. Both are read until the bootstrap has
+	// succeeded. SuccessorNeedsFiles is read while the owner asks whether it may replace the Machine.
+	NeedsFiles, LacksConfig, SuccessorNeedsFiles bool
 	// Repair is read while the owner asks whether it may replace the Machine.
 	Repair *Repair
 	// Recovery is read while a restart or a reboot may repair the Machine.
@@ -93,7 +96,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		o.ports.Delete(key)
 		return s, err
 	}
-	if err := cmp.Or(observeOwners(ctx, reader, &s), observeHosts(ctx, reader, &s)); err != nil {
+	if err := cmp.Or(observeOwners(ctx, reader, &s), observeFiles(ctx, reader, &s), observeHosts(ctx, reader, &s)); err != nil {
 		return s, err
 	}
 	if s.Machine == nil {

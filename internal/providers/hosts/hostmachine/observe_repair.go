@@ -68,8 +68,8 @@ func (o *observer) observeRepair(ctx context.Context, reader engine.Reader, s *S
 		return err
 	}
 	s.Hosts = all.Items
-	spare := need(*s).Spare(hosts.Unreserved(all.Items, s.OtherClusters), rivals)
-	s.Repair = &Repair{Spare: spare, Shortage: need(*s).Among(all.Items).Explain(all.Items), HasBundle: map[string]bool{}}
+	spare := successorNeed(*s).Spare(hosts.Unreserved(all.Items, s.OtherClusters), rivals)
+	s.Repair = &Repair{Spare: spare, Shortage: successorNeed(*s).Among(all.Items).Explain(all.Items), HasBundle: map[string]bool{}}
 	for _, host := range []*hostsv1.Host{s.Host, s.Repair.Spare} {
 		if host != nil {
 			_, err := o.remote.Bundle(s.Machine.Spec.Version, host.Status.System.Architecture)
@@ -93,10 +93,11 @@ func observeRivals(ctx context.Context, reader engine.Reader, s Snapshot) ([]hos
 	var rivals []hosts.Need
 	for i := range siblings.Items {
 		other := Snapshot{HostMachine: &siblings.Items[i]}
-		if err := observeOwners(ctx, reader, &other); err != nil {
+		if err := cmp.Or(observeOwners(ctx, reader, &other), observeFiles(ctx, reader, &other)); err != nil {
 			return nil, err
 		}
 		if other.Cluster != nil && goesFirst(other, s.Machine) {
+			other.NeedsFiles = other.NeedsFiles || other.SuccessorNeedsFiles
 			rivals = append(rivals, need(other))
 		}
 	}

@@ -17,6 +17,8 @@ import (
 func planClaim(s Snapshot) plan.Decision {
 	claim := s.HostMachine.Spec.Claim
 	switch {
+	case claim == nil && s.LacksConfig:
+		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the KubeadmConfig of Machine %s does not exist yet", s.Machine.Name))
 	case claim == nil:
 		return choose(s)
 	case s.Host != nil && hosts.Free(s.Host) && need(s).Among(s.Hosts).Mismatch(s.Host) == "" || hostForgotClaim(s):
@@ -46,6 +48,8 @@ func unusable(s Snapshot) string {
 		return "the host is already assigned to " + s.Facts.ClaimOwner
 	case len(hosts.Unreserved([]hostsv1.Host{*s.Host}, s.OtherClusters)) == 0:
 		return "its address has become the endpoint of another cluster"
+	case s.NeedsFiles && !s.Host.Spec.AllowFiles:
+		return "it does not allow files"
 	}
 	if mismatch := need(s).Recheck(*s.Host, *s.Facts, s.Hosts); mismatch != "" {
 		return "it is a host " + mismatch

@@ -134,6 +134,8 @@ func upload(s Snapshot, files ...operations.File) (decided plan.Decision, needed
 func startBootstrap(s Snapshot) plan.Decision {
 	secret, hostname := ptr.Deref(s.Machine.Spec.Bootstrap.DataSecretName, ""), s.Host.Status.System.Hostname
 	switch {
+	case s.NeedsFiles && !s.Host.Spec.AllowFiles:
+		return plan.Block(hostsv1.FilesNotAllowedReason, hosts.FilesRefusal(s.Host.Namespace, []string{s.Host.Name}))
 	case secret == "":
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the bootstrap data of Machine %s does not exist yet", s.Machine.Name))
 	case hostname == "":
@@ -156,7 +158,7 @@ func startBootstrap(s Snapshot) plan.Decision {
 	}
 	return plan.Act("Bootstrapping", "", operations.Do(operations.StartBootstrap{
 		On: on(s), Secret: secret, ProviderID: s.HostMachine.Spec.ProviderID, Hostname: hostname, Settings: s.Progress.Settings,
-		IgnoreSize: slices.Contains(s.Host.Spec.IgnoreChecks, hostsv1.CheckSize),
-		Timeout:    time.Duration(cmp.Or(s.HostMachine.Spec.BootstrapTimeoutSeconds, defaultBootstrapTimeoutSeconds)) * time.Second,
+		IgnoreSize: slices.Contains(s.Host.Spec.IgnoreChecks, hostsv1.CheckSize), AllowFiles: s.Host.Spec.AllowFiles,
+		Timeout: time.Duration(cmp.Or(s.HostMachine.Spec.BootstrapTimeoutSeconds, defaultBootstrapTimeoutSeconds)) * time.Second,
 	}, "the node is installed and its bootstrap data exists"))
 }

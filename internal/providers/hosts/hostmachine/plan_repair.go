@@ -83,13 +83,15 @@ func replaceable(s Snapshot) metav1.Condition {
 func notReusable(s Snapshot) string {
 	_, paused := s.Host.Annotations[clusterv1.PausedAnnotation]
 	failed := hosts.LastingErrors(s.Host)
-	switch mismatch := need(s).Among(s.Hosts).Mismatch(s.Host); {
+	switch mismatch := successorNeed(s).Among(s.Hosts).Mismatch(s.Host); {
 	case !s.Repair.Answers:
 		return "cannot be reached"
 	case paused:
 		return "is paused"
 	case s.Host.DeletionTimestamp != nil:
 		return "is being removed"
+	case s.SuccessorNeedsFiles && !s.Host.Spec.AllowFiles:
+		return "does not allow files (see slipway host allow-files)"
 	case mismatch != "":
 		return "does not fit any more"
 	case len(failed) > 0:

@@ -82,7 +82,15 @@ func need(s Snapshot) hosts.Need {
 	if s.HostCluster != nil {
 		infrastructure = s.HostCluster.Spec
 	}
-	return hosts.NeedOf(s.Cluster, infrastructure, s.HostMachine.Spec.HostMachineSettings, machines.IsControlPlane(s.Machine), s.Machine.Spec.FailureDomain)
+	wanted := hosts.NeedOf(s.Cluster, infrastructure, s.HostMachine.Spec.HostMachineSettings, machines.IsControlPlane(s.Machine), s.Machine.Spec.FailureDomain)
+	wanted.Files = s.NeedsFiles
+	return wanted
+}
+
+// successorNeed is need for the machine that a repair creates.
+func successorNeed(s Snapshot) hosts.Need {
+	s.NeedsFiles = s.SuccessorNeedsFiles
+	return need(s)
 }
 
 func on(s Snapshot) operations.On {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"path"
@@ -15,6 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
@@ -39,6 +42,10 @@ func (c *Client) startBootstrap(ctx context.Context, node cloudconfig.Node, oper
 	if err != nil {
 		return failure{"InvalidBootstrapData", fmt.Errorf("Secret %s: %w", key, err)}
 	}
+	// The data may be older than the KubeadmConfig that the plan has seen.
+	if !operation.AllowFiles && cloudconfig.Writes(steps, nodefiles.Marker) {
+		return filesRefused(key.Namespace, operation.Host)
+	}
 	existingUsers, err := record(ctx, node, operation.ClaimID, changesOf(steps, false))
 	if err != nil {
 		return err
@@ -56,6 +63,10 @@ func (c *Client) startBootstrap(ctx context.Context, node cloudconfig.Node, oper
 		return err
 	}
 	return cloudconfig.Start(ctx, heldNode{node, operation.ClaimID}, steps, operation.Timeout)
+}
+
+func filesRefused(namespace, host string) error {
+	return failure{hostsv1.FilesNotAllowedReason, errors.New(hosts.FilesRefusal(namespace, []string{host}))}
 }
 
 // changes are the accounts and files that a bootstrap changes. Appended has the added text of the files that are not replaced.

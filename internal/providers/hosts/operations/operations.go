@@ -123,6 +123,8 @@ type StartBootstrap struct {
 	Settings   Settings
 	// IgnoreSize lets kubeadm accept a small control plane.
 	IgnoreSize bool
+	// AllowFiles is spec.allowFiles of the Host.
+	AllowFiles bool
 	Timeout    time.Duration
 }
 

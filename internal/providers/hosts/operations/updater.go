@@ -49,6 +49,13 @@ func (u updater) Adapt(steps []cloudconfig.Step) []cloudconfig.Step {
 	return cloudconfig.WithProviderID(adapted, u.providerID)
 }
 
+func (u updater) CheckFiles(context.Context) error {
+	if u.host.Spec.AllowFiles {
+		return nil
+	}
+	return filesRefused(u.host.Namespace, u.host.Name)
+}
+
 func (u updater) HasPrograms(version, _ string) bool { return version == u.version }
 
 func (u updater) Source(_ context.Context, version, _ string) string {
