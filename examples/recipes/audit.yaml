@@ -16,7 +16,6 @@ spec:
     - name: apiServerFlags
       value:
         audit-policy-file: /etc/kubernetes/control-plane/audit.yaml
-        audit-log-path: "-"
         admission-control-config-file: /etc/kubernetes/control-plane/admission.yaml
     - name: files
       value:

@@ -24,7 +24,7 @@ type edition struct {
 }
 
 // tokenMarker begins the content of the Secret. Its length is a multiple of three, so its base64 begins that of the content.
-const tokenMarker = "marker-of-a-node-file"
+const tokenMarker = "xq7zkvw93jhp"
 
 // ownSettings are those of the administrator, which a removal and a release must bring back. Only one sysctl has a file.
 // The runtime of the recipe is runc under another name, and notes its calls.
@@ -39,7 +39,7 @@ const handlerLog = "/run/log/handler"
 // brokenDropIn is valid, and passes the trial, in which containerd has another root. Only the real restart fails.
 const brokenDropIn = "version = 3\nroot = \"/etc/passwd/containerd\"\n"
 
-// builtInModules are parts of each kernel on which these tests can run, so that they load nothing.
+// builtInModules are in each kernel that runs Docker. Hosts that are containers load no others.
 var builtInModules = []string{"overlay", "bridge", "nf_conntrack"}
 
 type fields = map[string]any

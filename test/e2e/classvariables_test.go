@@ -41,7 +41,7 @@ func TestClassVariables(t *testing.T) {
 	// The address of the load balancer may move to the worker and back, so the application is not watched during these two rounds.
 	served := application.watch(t)
 	v.step("blocked", func(t *testing.T) { v.testBlocked(t, added) })
-	v.allowFiles()
+	v.mustSlipway("host", "allow-files", "--cluster", "prod")
 	v.round("add", added, v.inPlace(3, v.rollOut), v.testAuditAndPodSecurity, v.testHandlerOnControlPlane)
 	v.round("edit", edited, v.inPlace(3, v.rollOut), v.testAuditAndPodSecurity)
 	v.step("application serves during add and edit", served)
@@ -129,16 +129,10 @@ func (v *variablesTest) apply(t *testing.T, e edition, flags ...string) (succeed
 
 func (v *variablesTest) testBlocked(t *testing.T, e edition) {
 	got := v.command("apply", "-f", v.fileOf(e).save(), "--yes", "--fail-if-blocked")
-	if logf(t, "%s", got); got.exitCode != 3 || !containsAll(got.String(), []string{"server-1", "allowFiles"}) {
-		t.Error("want the exit code 3, with the Hosts that have to allow files")
+	if logf(t, "%s", got); got.exitCode != 3 || !containsAll(got.String(), []string{"FilesNotAllowed", "server-1", "slipway host allow-files"}) {
+		t.Error("want the exit code 3, with the Hosts that have to allow files, and the command")
 	}
 	v.expectEdition(t, edition{})
-}
-
-func (v *variablesTest) allowFiles() {
-	for _, node := range v.w.nodes(v.t) {
-		v.mustKubectl("", "patch", "host", node.Name, "--type=merge", "--patch", `{"spec": {"allowFiles": true}}`)
-	}
 }
 
 // inPlace adds the rules of each update in place to a change. If controlPlanes is not zero, exactly so many must be updated.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/test/long"
 	"github.com/slipway-project/slipway/test/testimages"
 )
@@ -26,15 +27,20 @@ spec:
     - {name: sysctls, value: {net.ipv4.tcp_keepalive_time: 600}}
     - {name: kubeletConfig, value: {maxPods: 77}}
 ---
-{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: demo}, spec: {clusterName: demo, addons: []}}
+{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: demo},
+  spec: {clusterName: demo, addons: [], network: {provider: None}}}
 `
 
-// TestWithoutKubeProxy creates a cluster of containers whose variables apply from kubeadm init on. Nothing replaces kube-proxy in it.
+// TestWithoutKubeProxy creates a cluster of containers whose variables apply from kubeadm init on. Slipway's manifest serves as the
+// user's Pod network. It does not replace kube-proxy, so the cluster has no Services.
 func TestWithoutKubeProxy(t *testing.T) {
 	long.Case(t)
 	m := startManagementCluster(t)
 	logf(t, "%s", m.mustSlipway("apply", "--yes", "-f", testimages.File(t, fmt.Sprintf(withoutKubeProxy, version))))
-	w := m.waitForCluster(keyOf("demo"), 1, 1)
+	m.mustKubectl("", "wait", "cluster/demo", "--for=condition=ControlPlaneInitialized", "--timeout=5m")
+	w := m.connectWorkload(keyOf("demo"))
+	w.mustKubectl(t, network.Manifest(), "apply", "-f", "-")
+	m.waitForCluster(w.key, 1, 1)
 	w.waitForRollout(t, version, nil)
 	objects := w.kubectl("", "get", "daemonsets,configmaps,pods", "-n", "kube-system", "-o=name")
 	if !strings.Contains(objects.stdout, "configmap/coredns") || strings.Contains(objects.stdout, "kube-proxy") {

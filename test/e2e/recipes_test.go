@@ -30,13 +30,14 @@ func (v *variablesTest) testAuditAndPodSecurity(t *testing.T, e edition) {
 	}
 	v.w.mustKubectl(t, "", "create", "role", role, "--verb=get", "--resource=pods")
 	eventually(t, reportTimeout, "the audit log has the Role at the level "+level, func() string {
-		log := v.w.kubectl("", "logs", "-n", "kube-system", "-l", "component=kube-apiserver", "--tail=-1")
-		for line := range strings.Lines(log.stdout) {
-			if containsAll(line, []string{`"name":"` + role + `"`, `"level":"` + level + `"`, `"requestObject"`}) {
-				return ""
-			}
+		var found string // only the API server that got the request has it in its log
+		for _, host := range v.controlPlanes() {
+			found += v.on(host, `sed -n '/"name":"`+role+`"/p' /var/log/slipway-audit/audit.log`)
 		}
-		return fmt.Sprintf("it is not among %d bytes %s", len(log.stdout), log.stderr)
+		if !containsAll(found, []string{`"level":"` + level + `"`, `"requestObject"`}) {
+			return "it has: " + found
+		}
+		return ""
 	})
 }
 
