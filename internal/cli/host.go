@@ -79,7 +79,7 @@ returns with its data. If several servers of a cluster have moved, add them in o
 	f.StringVar(&request.FailureDomain, "failure-domain", "", "failure domain of the Hosts, such as a rack")
 	f.StringVar(&request.NodeAddress, "node-address", "", "IPv4 address of the host in the cluster (default: that in the endpoint's network, else that of SSH)")
 	f.StringSliceVar(&request.IgnoreChecks, "ignore-check", nil, "accept the errors of a check: "+strings.Join(inventory.IgnorableChecks(), ", ")+"; repeatable")
-	f.BoolVar(&request.AllowFiles, "allow-files", false, "let Clusters write files, set sysctls and load kernel modules, which makes their editors root on the Hosts")
+	f.BoolVar(&request.AllowFiles, "allow-files", false, "allow files, sysctls and kernel modules, which makes editors of Clusters root on the Hosts")
 	f.BoolVar(&request.AcceptNewKeys, "accept-new-keys", false, "trust unknown host keys without asking, but never changed ones")
 	f.StringArrayVar(&request.HostKeys, "host-key", nil, "fingerprint SHA256:... of a host key to trust, also a changed one; repeatable")
 	_ = command.RegisterFlagCompletionFunc("ignore-check", cobra.FixedCompletions(inventory.IgnorableChecks(), cobra.ShellCompDirectiveNoFileComp))

@@ -83,6 +83,22 @@ func TestNewMachinesTakeOnlyHostsThatAllowTheirFiles(t *testing.T) {
 	r.expect(fmt.Sprintln(r.hostsByRole()), "h[34] h[34]")
 }
 
+func TestMachinesThatWaitedWithFilesNeverStartWithThem(t *testing.T) {
+	r := newRepository(t, nil)
+	r.addHosts(t, 1, 2)
+	r.applied = onHosts("InPlaceOnly", oneFile)
+	for id, text := range r.applied {
+		r.write(id, text)
+	}
+	for range 3 {
+		r.wait(t, time.Minute)
+	}
+	r.expect(r.Report(false).Text(), "NoHostFits.*allow-files h1 h2")
+	r.commit(onHosts("InPlaceOnly"))
+	r.expect(r.configs(), "!company")
+	r.expect(r.condition(clusterv1.AvailableCondition), "Status:True")
+}
+
 func TestTheOnlyControlPlaneTakesItsEndpointFromAHostThatAllowsFiles(t *testing.T) {
 	for _, name := range []string{"h1", "h2"} {
 		r := newRepository(t, nil)

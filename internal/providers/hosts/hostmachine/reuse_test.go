@@ -49,6 +49,17 @@ func TestRepairKeepsAMachineInAnotherSubnet(t *testing.T) {
 	}
 }
 
+func TestRepairKeepsAMachineWhoseHostRefusesTheFilesOfItsSuccessor(t *testing.T) {
+	s := placedWorker("10.0.0.5/24")
+	s.Repair, s.Hosts, s.SuccessorNeedsFiles = &Repair{Answers: true}, []hostsv1.Host{*s.Host}, true
+	if answer := replaceable(s); answer.Status != metav1.ConditionFalse || !strings.Contains(answer.Message, "slipway host allow-files") {
+		t.Errorf("without the permission: %v", answer)
+	}
+	if s.Host.Spec.AllowFiles = true; notReusable(s) != "" {
+		t.Errorf("with the permission, its Host %s", notReusable(s))
+	}
+}
+
 func TestMachineLeavesTheEndpointOfAnotherCluster(t *testing.T) {
 	s := placedWorker("10.0.0.5/24")
 	s.Host.Spec.Claim, s.Host.Status.State, s.Facts = nil, hostsv1.HostAvailable, &hosts.Facts{}
