@@ -41,7 +41,7 @@ func HostsInput(ofCluster func(context.Context, engine.Reader, client.Object) []
 	}).Optional()
 }
 
-// TemplatesInput lets a controller that does not watch bootstrap templates call NeedsFiles. Those of a class never change.
+// TemplatesInput lets a controller that does not watch bootstrap templates call NeedsFiles. A class replaces them, and edits none.
 func TemplatesInput() engine.Input {
 	return engine.WatchesContract(templateRole, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil })
 }
