@@ -78,7 +78,8 @@ The controllers then create the machines; --wait shows their progress.
 
 For a cluster that you want to keep, prefer a file (see slipway apply --help): spec.topology of its Cluster
 has the class, the version, the numbers of machines and variables such as endpoint, and its ClusterSettings
-have the add-ons, the network and the registries.
+have the add-ons, the network and the registries. The flags for these become annotations, which override
+ClusterSettings until slipway settings convert moves them there.
 
 The cluster repairs itself. A MachineHealthCheck replaces a machine if its node is not Ready for ten minutes
 or its container was deleted, provided that the other machines are healthy. A single control-plane machine is

@@ -26,7 +26,8 @@ const firstSteps = `  # start a management cluster, and create a cluster; add --
   slipway scale cluster demo --workers 3 --wait
 
   # the usual way to change a cluster: save it as a file, edit the file, and confirm the plan
-  slipway get manifest demo > demo.yaml
+  slipway settings convert demo
+  slipway get manifest demo --settings > demo.yaml
   slipway apply -f demo.yaml
   slipway rollout status cluster/demo
 
@@ -87,7 +88,7 @@ started.`,
 	group("Everyday commands", t.upCommand(), t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.applyCommand(),
 		t.scaleCommand(), t.upgradeCommand(), t.deleteCommand(), t.uiCommand())
 	group("Clusters, hosts and images", t.addonsCommand(), t.classCommand(), t.hostCommand(), t.imageCommand(), t.maintenanceCommand(),
-		t.registriesCommand(), t.rolloutCommand(), t.rotateCommand(), t.tunnelCommand(), t.volumeCommand())
+		t.registriesCommand(), t.rolloutCommand(), t.rotateCommand(), t.settingsCommand(), t.tunnelCommand(), t.volumeCommand())
 	group("Diagnosis and recovery", t.checkCommand(), t.logsCommand(), t.recoverCommand(), t.repairCommand(), t.snapshotCommand(), t.supportBundleCommand())
 	group("Management cluster", t.downCommand(), t.resetCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(),
 		t.restoreCommand(), t.controllersCommand(), t.moveCommand(), t.pivotCommand(), t.adoptCommand(), t.providerCommand(), t.simulateCommand())

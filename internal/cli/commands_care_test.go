@@ -28,7 +28,7 @@ var careOfCommands = map[string][]string{
 	"prints the work or the losses before it writes": {
 		"addons disable", "addons enable", "adopt", "backup schedule", "class adopt", "delete cluster", "host maintain", "host release",
 		"maintenance override", "provider remove", "registries set", "registries unset", "repair machine", "rollout reboot", "rollout restart",
-		"rollout resume", "rotate authorities", "scale", "scale cluster", "upgrade cluster",
+		"rollout resume", "rotate authorities", "scale", "scale cluster", "settings convert", "upgrade cluster",
 	},
 	"asks": {
 		"apply", "pivot", "provider install", "recover cluster", "repair keys", "reset", "snapshot extract", "snapshot restore", "ui", "volume discard",

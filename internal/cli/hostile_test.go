@@ -116,6 +116,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway image load":         {{"./" + hostileText, "--cluster", hostileName}, {manifest, "--cluster", hostileName}},
 		"slipway image list":         {{"--cluster", hostileName}},
 		"slipway image forget":       {{hostileText, "--cluster", hostileName}},
+		"slipway settings convert":   {{hostileName}, {"other", "--dry-run"}},
 		"slipway registries set":     {{manifest, "--cluster", hostileName}, {hostileText, "--cluster", hostileName}},
 		"slipway registries unset":   {{"--cluster", hostileName, "--timeout=0"}},
 		"slipway move":               hostileMoves(t),

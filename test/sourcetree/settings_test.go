@@ -15,7 +15,7 @@ const typedAnnotations = `(Selection|Addresses|Subnet|Policies|OwnNetwork|Strate
 func TestSettingsHaveOneReader(t *testing.T) {
 	byKey := regexp.MustCompile(`keys\.(Read|Switch)\(.*` + typedAnnotations)
 	ofRecord := regexp.MustCompile(`settings\.Recorded\(`)
-	writesRecord := regexp.MustCompile(`^internal/(controllers/clustersettings/|forecast/settings\.go|operations/(inspection/outline|addons)/)`)
+	writesRecord := regexp.MustCompile(`^internal/(controllers/clustersettings/|forecast/settings\.go|operations/(inspection/outline|addons|clusters/overrides)/)`)
 	for _, path := range files(t, func(path string) bool {
 		return isGo(path) && !strings.HasSuffix(path, "_test.go") && (strings.HasPrefix(path, "internal/") || strings.HasPrefix(path, "cmd/"))
 	}) {

@@ -130,7 +130,7 @@ func (e *exporter) add(kind schema.GroupKind, name string) error {
 	if kind != clustertree.ClusterKind.GroupKind() && (ofClass || object.GetDeletionTimestamp() != nil) {
 		return nil
 	}
-	e.objects = append(e.objects, editable(object))
+	e.objects = append(e.objects, Editable(object))
 	for _, reference := range clustertree.References(clustertree.OfUnstructured(object)) {
 		if err := e.add(reference.Kind, reference.Name); err != nil {
 			return err
@@ -139,7 +139,8 @@ func (e *exporter) add(kind schema.GroupKind, name string) error {
 	return nil
 }
 
-func editable(live *unstructured.Unstructured) *unstructured.Unstructured {
+// Editable returns an object as a file has it.
+func Editable(live *unstructured.Unstructured) *unstructured.Unstructured {
 	object := live.DeepCopy()
 	delete(object.Object, "status")
 	delete(object.Object, "metadata")

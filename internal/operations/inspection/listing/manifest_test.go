@@ -13,7 +13,7 @@ import (
 func TestManifestRepeatsNoOverride(t *testing.T) {
 	cluster := &unstructured.Unstructured{}
 	cluster.SetAnnotations(map[string]string{maintenancev1.OpenUntilAnnotation: "2027-01-01T00:00:00Z", "team": "a"})
-	if got := editable(cluster).GetAnnotations(); len(got) != 1 || got["team"] != "a" {
+	if got := Editable(cluster).GetAnnotations(); len(got) != 1 || got["team"] != "a" {
 		t.Errorf("got %v", got)
 	}
 }
