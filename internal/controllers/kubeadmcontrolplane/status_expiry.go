@@ -136,8 +136,8 @@ func spareHostStep(s *state) string {
 	if slices.ContainsFunc(s.outdated, func(machine *machineState) bool { return routeOf(s, machine).Obstacle != "" }) {
 		return step
 	}
-	return fmt.Sprintf("%s, or update the Machines in place with the annotation %s=%s on KubeadmControlPlane %s",
-		step, inplace.StrategyAnnotation, inplace.IfPossible, s.ControlPlane.Name)
+	return fmt.Sprintf("%s, or update the Machines of KubeadmControlPlane %s in place with %s",
+		step, s.ControlPlane.Name, inplace.HowToChoose(s.ControlPlane, inplace.IfPossible))
 }
 
 // renewedInVain allows some time to read the new expiry.

@@ -122,8 +122,7 @@ func StrategyRefusal(owner metav1.Object) string {
 	if strategy, _ := inplace.StrategyOf(owner); strategy != inplace.Only {
 		return ""
 	}
-	return fmt.Sprintf("allows only updates in place; if the data on its machines may be lost, first set its annotation %s to %s (with a class, in the topology)",
-		inplace.StrategyAnnotation, inplace.IfPossible)
+	return "allows only updates in place; if the data on its machines may be lost, first set " + inplace.HowToChoose(owner, inplace.IfPossible)
 }
 
 // joinRefusal finds settings with which new Machines would keep the old authorities.

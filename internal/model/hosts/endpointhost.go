@@ -80,7 +80,7 @@ func (n Need) explainFixed(all []hostsv1.Host) string {
 	case at < 0:
 		return "no Host has the cluster's endpoint " + n.EndpointHost + "; add one at that address with slipway host add"
 	case n.EndpointTaken(all):
-		return FixedControlPlane + "; keep one replica, and undo the change or make it in place (slipway upgrade cluster --in-place)"
+		return FixedControlPlane + "; keep one replica, and undo the change or make it in place (updateStrategy in ClusterSettings, or upgrade --in-place)"
 	case n.obstacle(&all[at]) == notAllowingFiles:
 		return FilesRefusal(all[at].Namespace, []string{all[at].Name})
 	}

@@ -9,6 +9,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/objects/facts"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -62,4 +64,19 @@ func NotPossible(cause string) plan.Decision {
 	return plan.Block(NotPossibleReason, fmt.Sprintf(
 		"%s; undo the change, or allow new Machines with updateStrategy: %s in ClusterSettings (without them: the annotation %s=%[2]s)",
 		cause, IfPossible, StrategyAnnotation)).With(NeedsNewMachines)
+}
+
+// HowToChoose names the setting that gives an owner of Machines a strategy. ClusterSettings do nothing while it has the annotation.
+func HowToChoose(owner metav1.Object, strategy Strategy) string {
+	annotation := fmt.Sprintf("the annotation %s=%s", StrategyAnnotation, strategy)
+	if _, ofClass := owner.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; ofClass {
+		annotation += " in spec.topology of the Cluster"
+	}
+	switch setting := effective.Of(owner).UpdateStrategy; {
+	case setting.Annotated:
+		return annotation
+	case strings.HasPrefix(setting.Source, configv1.ClusterSettingsKind+"/"):
+		return fmt.Sprintf("%s: %s in %s", effective.Strategy, strategy, setting.Source)
+	}
+	return fmt.Sprintf("%s: %s in ClusterSettings (without them: %s)", effective.Strategy, strategy, annotation)
 }

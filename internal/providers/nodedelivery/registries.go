@@ -92,8 +92,11 @@ func (o Operator) setRegistries(ctx context.Context, cluster *clusterv1.Cluster,
 	unread := o.Objects.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, secret)
 	file, invalid := registries.FromSecret(secret)
 	if err := cmp.Or(unread, invalid); err != nil {
-		return withReason(delivery.RegistriesNotSetReason, fmt.Errorf("read the registry settings: %w; run %s, or slipway registries unset",
-			err, shell.Command("slipway registries set FILE --cluster %s -n %s", cluster.Name, cluster.Namespace)))
+		advice := "run " + shell.Command("slipway registries set FILE --cluster %s -n %s", cluster.Name, cluster.Namespace) + ", or slipway registries unset"
+		if !setting.Annotated {
+			advice = fmt.Sprintf("apply a Secret %s with a valid %s, or correct %s in %s", name, registries.Key, effective.Registries, setting.Source)
+		}
+		return withReason(delivery.RegistriesNotSetReason, fmt.Errorf("read the registry settings: %w; %s", err, advice))
 	}
 	var input bytes.Buffer
 	for name, content := range file.Files() {

@@ -103,7 +103,9 @@ func (r Registries) Set(ctx context.Context, c client.Client, cluster *clusterv1
 	err := annotate(ctx, c, cluster, func(cluster *clusterv1.Cluster) error {
 		metav1.SetMetaDataAnnotation(&cluster.ObjectMeta, registries.ChangedAnnotation, now.UTC().Format(time.RFC3339Nano))
 		delete(cluster.Annotations, registries.Annotation)
-		r.Annotate(cluster)
+		if effective.Of(cluster).RegistriesSecret.Value != secretName(cluster) { // otherwise ClusterSettings name the Secret, and stay in charge
+			r.Annotate(cluster)
+		}
 		return nil
 	})
 	if err != nil || r != nil {

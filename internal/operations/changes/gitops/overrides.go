@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // checkOverrides warns before a command sets an annotation that takes precedence over ClusterSettings. written is the object or its
@@ -37,7 +38,8 @@ func (c *warningClient) checkOverrides(ctx context.Context, object client.Object
 		return
 	}
 	live.SetGroupVersionKind(kind)
-	if c.Get(ctx, client.ObjectKeyFromObject(object), live) != nil {
+	isNew := c.Get(ctx, client.ObjectKeyFromObject(object), live) != nil
+	if isNew {
 		live.Object = content
 	} else {
 		wanted = slices.DeleteFunc(wanted, sets.New(settingsIn(live.Object, "")...).Has)
@@ -53,15 +55,35 @@ func (c *warningClient) checkOverrides(ctx context.Context, object client.Object
 		return
 	}
 	for _, one := range wanted {
-		for _, file := range settings.Selecting(all.Items, cluster) {
-			key := keys.Annotation(one.annotation)
-			if value, sets := settings.Of(file)[key.Field]; sets && (key.Field != effective.SafeDefaults || value.Text != one.value) {
-				c.show(fmt.Sprintf("This overrides %s of %s for Cluster %s: edits of that field do nothing while the annotation %s exists. "+
-					"To keep the file in charge, make the change there.", key.Field, value.Source, cluster.Name, key.Name))
-				break
-			}
+		if warning := overrideWarning(all.Items, cluster, one, isNew); warning != "" {
+			c.show(warning)
 		}
 	}
+}
+
+// overrideWarning is empty for a Cluster that no file describes. The flags for a new object only warn if they override an existing file.
+func overrideWarning(all []configv1.ClusterSettings, cluster *clusterv1.Cluster, one placedSetting, isNew bool) string {
+	key := keys.Annotation(one.annotation)
+	advice := "To keep the file in charge, make the change there."
+	if key.Field != effective.SafeDefaults {
+		advice = "To keep the file in charge, make the change there, or run afterwards: " +
+			shell.Command("slipway settings convert %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))
+	}
+	source := ""
+	if !isNew && key.Field != effective.SafeDefaults && settings.MayFollow(all, cluster) {
+		source = settings.Kind.Kind
+	}
+	for _, file := range settings.Selecting(all, cluster) {
+		if value, sets := settings.Of(file)[key.Field]; sets && (key.Field != effective.SafeDefaults || value.Text != one.value) {
+			source = value.Source
+			break
+		}
+	}
+	if source == "" {
+		return ""
+	}
+	return fmt.Sprintf("This overrides %s of %s for Cluster %s: edits of that field do nothing while the annotation %s exists. %s",
+		key.Field, source, cluster.Name, key.Name, advice)
 }
 
 type placedSetting struct{ path, annotation, value string }

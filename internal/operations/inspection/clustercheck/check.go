@@ -26,6 +26,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/credentials/kubeletserving"
 	"github.com/slipway-project/slipway/internal/model/machines/features"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -174,6 +176,18 @@ func (r *run) useCluster(ctx context.Context) []Result {
 	return results
 }
 
+// howToSelect continues a sentence that ends with "with". The command would override a file.
+func (r *run) howToSelect(addon string) string {
+	field, value := effective.Addons, addon+" in "+effective.Addons+" of "
+	if addon == addons.Policies {
+		field, value = effective.Policies, effective.Policies+": true in "
+	}
+	if place := settings.PlaceOf(r.cluster, field); place != "" {
+		return " " + value + place
+	}
+	return ": " + r.command("slipway addons enable %s%s") + " " + addon
+}
+
 // one runs a check unless its add-on is not selected.
 func (r *run) one(ctx context.Context, name string, check func(context.Context) Result) Result {
 	addon := optional[name]
@@ -183,7 +197,7 @@ func (r *run) one(ctx context.Context, name string, check func(context.Context) 
 		return Result{Name: name, Status: Skipped, Message: "Slipway does not install " + addon + " with this provider", Advice: "Check your own with --also " + name}
 	}
 	if onRequest && !addons.Selected(r.cluster, addon) {
-		advice := fmt.Sprintf("Check your own with --also %s, or get Slipway's with: %s %s", name, r.command("slipway addons enable %s%s"), addon)
+		advice := fmt.Sprintf("Check your own with --also %s, or get Slipway's with%s", name, r.howToSelect(addon))
 		return Result{Name: name, Status: Skipped, Message: "the cluster does not select " + addon, Advice: advice}
 	}
 	result := check(ctx)

@@ -13,7 +13,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // settingsNotApplied explains ClusterSettings themselves.
@@ -88,10 +90,16 @@ func SettingNotes(tree clustertree.Tree, start clustertree.Object) (notes []stri
 	if start.Kind != clusterv1.ClusterKind || tree.Cluster == nil || settings.IsNew(tree.Cluster) {
 		return nil
 	}
+	contradicted := false
 	for _, remark := range tree.SettingRemarks() {
 		if !remark.State.NeedsAction() {
 			notes = append(notes, "Setting: "+remark.Text+".")
 		}
+		contradicted = contradicted || remark.Contradicted && remark.Field != effective.SafeDefaults
+	}
+	if contradicted {
+		notes = append(notes, "For the value of the file, remove the annotation. To move the annotation's value into the file: "+
+			shell.Command("slipway settings convert %s%s", tree.Cluster.Name, operations.NamespaceFlag(tree.Cluster.Namespace)))
 	}
 	return notes
 }

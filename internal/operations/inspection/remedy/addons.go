@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -70,6 +71,11 @@ func AddonNotes(cluster metav1.Object) (notes []string) {
 	for _, name := range report.In(addons.Lacking) {
 		if entry := report.Addons[name]; name == addons.Encryption && !entry.NoImage {
 			notes = append(notes, "The encryption of the Pod network is not complete: "+entry.Detail+". It continues when that is corrected.")
+			continue
+		}
+		// Apart from images, the command can only give addresses, and would override the file with them.
+		if entry := report.Addons[name]; !entry.NoImage && effective.Of(cluster).Addons.IsSet() && !effective.Of(cluster).Addons.Annotated {
+			notes = append(notes, fmt.Sprintf("The add-on %s is not installed: %s.", name, entry.Detail))
 			continue
 		}
 		command := shell.Command("slipway addons enable %s %s%s", cluster.GetName(), name, operations.NamespaceFlag(cluster.GetNamespace()))

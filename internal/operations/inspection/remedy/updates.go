@@ -29,10 +29,10 @@ func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
 	}
 	if cause.NeedsAction && inplace.NeedsNewMachines.Holds(cause.Facts) {
 		if held := a.heldMachineOf(cause.Object); held != nil { // another strategy alone would only wait for the volumes
-			return []Suggestion{
+			return append([]Suggestion{
 				advice("undo the change, which keeps the local volumes:"), a.editSpec(cause.Object),
-				advice("or give up the data of Machine " + held.Name + ", and allow new Machines:"), discard(held), a.setStrategy(cause.Object, inplace.IfPossible),
-			}
+				advice("or give up the data of Machine " + held.Name + ", and allow new Machines:"), discard(held),
+			}, a.chooseStrategy(cause.Object, inplace.IfPossible)...)
 		}
 		setting := effective.Of(a.userManagedObject(cause.Object)).UpdateStrategy
 		if name, inFile := strings.CutPrefix(setting.Source, settings.Kind.Kind+"/"); inFile {
@@ -91,6 +91,18 @@ func (a Advisor) editSpec(object clustertree.Object) Suggestion {
 		object = clustertree.OfCluster(a.Tree.Cluster)
 	}
 	return a.edit(object)
+}
+
+// chooseStrategy puts the file first. The command stays, for a user who cannot change the file now.
+func (a Advisor) chooseStrategy(object clustertree.Object, strategy inplace.Strategy) []Suggestion {
+	command := a.setStrategy(object, strategy)
+	if a.Tree.Cluster == nil || effective.Of(a.userManagedObject(object)).UpdateStrategy.Annotated {
+		return []Suggestion{command}
+	}
+	if place := settings.PlaceOf(a.Tree.Cluster, effective.Strategy); place != "" {
+		return []Suggestion{advice("set " + effective.Strategy + ": " + string(strategy) + " in " + place + ", and apply the file; or override the file:"), command}
+	}
+	return []Suggestion{command}
 }
 
 // setStrategy has one choice for a cluster of a class, whose command also covers groups that cannot be updated in place.

@@ -47,7 +47,7 @@ func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 		if obstacle := a.workerObstacle(machine); obstacle != "" {
 			steps = append(steps, advice("to keep the data, undo the change; no update in place is possible, because "+obstacle+":"), a.editSpec(cause.Object))
 		} else {
-			steps = append(steps, advice("keep the data with an update in place:"), a.setStrategy(cause.Object, inplace.Only))
+			steps = append(append(steps, advice("keep the data with an update in place:")), a.chooseStrategy(cause.Object, inplace.Only)...)
 		}
 	case machines.AwaitsRemediation(machine) && host != "":
 		steps = append(steps, advice("to keep the data, switch the host on, or solve its findings:"), run("slipway host check %s%s", host, namespace))

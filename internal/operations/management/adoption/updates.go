@@ -62,8 +62,8 @@ func (o Options) checkOwnUpdates(ctx context.Context) error {
 			case kind == controlPlaneKind && hardening.DependsOnDefaults(object.Object):
 				return fmt.Errorf("%s has safe defaults, whose files Cluster API would not give to new machines; %s", referenceOf(object), hardening.LeaveAdvice)
 			case strategy == inplace.Only && (kind == deploymentKind || kind == controlPlaneKind):
-				return fmt.Errorf("%s allows only updates in place, but Cluster API would replace its Machines after a change; to accept that, remove the annotation %s",
-					referenceOf(object), inplace.StrategyAnnotation)
+				return fmt.Errorf("%s allows only updates in place, but Cluster API would replace its Machines after a change; to accept that, set %s",
+					referenceOf(object), inplace.HowToChoose(object, inplace.Replace))
 			}
 		}
 	}

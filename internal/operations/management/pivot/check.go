@@ -79,7 +79,7 @@ func (o Options) check(ctx context.Context, cluster *clusterv1.Cluster) (provide
 
 func singleControlPlaneNote(cluster *clusterv1.Cluster, machine *clusterv1.Machine) string {
 	if hostmodel.IsEndpoint(cluster, machine) {
-		return hostmodel.FixedControlPlane + "; it can upgrade that machine only with --in-place, and cannot repair it"
+		return hostmodel.FixedControlPlane + "; it can upgrade that machine only in place (updateStrategy in ClusterSettings, or --in-place), and cannot repair it"
 	}
 	return "the cluster has one control plane; it can upgrade that machine, but not repair it"
 }
