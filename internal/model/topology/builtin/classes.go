@@ -85,6 +85,7 @@ func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
 		"machineLabel": machineLabel.String(), "components": []string{"apiServer", "controllerManager", "scheduler"},
 		"controlPlaneFolder": ControlPlaneFolder, "patchesFolder": PatchesFolder, "kubeletPatchFile": KubeletPatchFile,
 		"markerFile": nodefiles.Marker, "sysctlFile": SysctlFile, "modulesFile": ModulesFile, "needsEncoding": needsEncoding.String(),
+		"engineSocket": engineSocket.String(), "socketInNodes": SocketInNodes,
 	}))
 	for document := range strings.SplitSeq(text.String(), "\n---\n") {
 		object := &unstructured.Unstructured{}

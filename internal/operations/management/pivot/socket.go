@@ -16,15 +16,13 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines/nodeimages"
+	"github.com/slipway-project/slipway/internal/model/objects/effective"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
-
-// socketInNodes is not in /run, over which a node mounts another file system.
-const socketInNodes = "/docker.sock"
 
 // provideSocket sets d.mounted. If present or future control planes lack the socket, it replaces them, and returns the new tree.
 func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clustertree.Tree, error) {
@@ -45,26 +43,22 @@ func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clus
 	if d.mounted != "" && (d.Update || d.lacksSocket(tree) == "") {
 		return tree, nil
 	}
-	if class := builtin.ClassOf(tree.Cluster); class != "" && d.mounted == "" { // its patch replaces the whole spec of the template
-		return tree, fmt.Errorf("the control planes need the engine's socket, which the built-in class %s cannot mount; pivot into a cluster on hosts, "+
-			"or into one without a class: slipway create cluster NAME --control-planes 3", class)
-	}
 	if err := checkReplaceable(tree); err != nil {
 		return tree, fmt.Errorf("the control planes need the engine's socket, which only new machines can get, but %w", err)
 	}
+	if builtin.ClassOf(tree.Cluster) != "" {
+		return tree, d.askForVariable(ctx, tree, template, read)
+	}
 	if tree.Cluster.Spec.Topology.IsDefined() {
 		return tree, fmt.Errorf("the control planes need the engine's socket; add {hostPath: %s, containerPath: %s} to extraMounts of their template in "+
-			"ClusterClass %s, and repeat the command", d.socket, socketInNodes, tree.Cluster.Spec.Topology.ClassRef.Name)
+			"ClusterClass %s, and repeat the command", d.socket, builtin.SocketInNodes, tree.Cluster.Spec.Topology.ClassRef.Name)
 	}
 	if tree.Window.Closed {
 		return tree, fmt.Errorf("the control planes need the engine's socket, which only new machines can get, but %w", closedWindow(tree))
 	}
-	copied, err := d.templateWithSocket(template, tree.Cluster, read)
+	copied, err := d.allowedTemplate(ctx, template, tree.Cluster, read)
 	if err != nil {
 		return tree, err
-	}
-	if err := d.Source.Create(ctx, copied.DeepCopy(), operations.FieldOwner, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
-		return tree, fmt.Errorf("add the engine's socket to the control plane: %w", err)
 	}
 	reason := fmt.Sprintf("the controllers need the socket %s, so %s of the control plane must be replaced; with it, the administrators of Cluster %s "+
 		"are root on this machine", d.socket, phrase.Plural(len(tree.ControlPlaneMachines()), "machine"), d.Key.Name)
@@ -78,6 +72,41 @@ func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clus
 	return d.rollOut(ctx, tree, copied)
 }
 
+// askForVariable returns the refusal for a built-in class. The command does not edit the Cluster, which the user's file would undo.
+func (d *docker) askForVariable(ctx context.Context, tree clustertree.Tree, template *unstructured.Unstructured, read clustertree.TemplateReader) error {
+	if d.mounted != "" {
+		return fmt.Errorf("%s; repeat the command when the control planes have been replaced, see: %s", d.lacksSocket(tree), d.whyCommand())
+	}
+	if !builtin.IsEngineSocket(d.socket) {
+		return fmt.Errorf("the control planes need the engine's socket, and the built-in class mounts only a path that ends in .sock, not %s; pivot into "+
+			"a cluster without a class: slipway create cluster NAME --control-planes 3", d.socket)
+	}
+	// The administrator's policy would stop the rollout that the variable begins.
+	if _, err := d.allowedTemplate(ctx, template, tree.Cluster, read); err != nil {
+		return err
+	}
+	first := ""
+	if !builtin.IsCurrent(tree.Cluster) {
+		first = "change its class to " + builtin.Containers + ", "
+	}
+	return fmt.Errorf("the control planes need the engine's socket; in the file of Cluster %s, %sadd {name: %s, value: %q} to spec.topology.variables, "+
+		"apply it with --wait, and repeat the command. That replaces the control planes, and makes the cluster's administrators root on this machine",
+		d.Key.Name, first, builtin.EngineSocket, d.socket)
+}
+
+// allowedTemplate is templateWithSocket, if the API server admits the mount.
+func (d *docker) allowedTemplate(ctx context.Context, old *unstructured.Unstructured, cluster *clusterv1.Cluster, read clustertree.TemplateReader,
+) (*unstructured.Unstructured, error) {
+	copied, err := d.templateWithSocket(old, cluster, read)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.Source.Create(ctx, copied.DeepCopy(), operations.FieldOwner, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+		return nil, fmt.Errorf("add the engine's socket to the control plane: %w", err)
+	}
+	return copied, nil
+}
+
 // checkReplaceable refuses a control plane whose rollout would not begin.
 func checkReplaceable(tree clustertree.Tree) error {
 	controlPlane := tree.ControlPlane.Unstructured
@@ -87,10 +116,10 @@ func checkReplaceable(tree clustertree.Tree) error {
 	if strategy, err := inplace.StrategyOf(controlPlane); err != nil || strategy != inplace.Only {
 		return err
 	}
-	allow := fmt.Sprintf("%s=%s", inplace.StrategyAnnotation, inplace.IfPossible)
-	if tree.Cluster.Spec.Topology.IsDefined() {
-		return fmt.Errorf("their strategy is %s; allow that with the annotation %s in spec.topology.controlPlane.metadata of the Cluster", inplace.Only, allow)
+	if tree.Cluster.Spec.Topology.IsDefined() || !effective.Of(controlPlane).UpdateStrategy.Annotated {
+		return fmt.Errorf("their strategy is %s; allow that with %s", inplace.Only, inplace.HowToChoose(controlPlane, inplace.IfPossible))
 	}
+	allow := fmt.Sprintf("%s=%s", inplace.StrategyAnnotation, inplace.IfPossible)
 	return fmt.Errorf("their strategy is %s; allow that with: %s", inplace.Only,
 		shell.Command("kubectl annotate kubeadmcontrolplane %s%s --overwrite %s", controlPlane.GetName(), operations.NamespaceFlag(tree.Cluster.Namespace), allow))
 }
@@ -133,7 +162,7 @@ func (d *docker) templateWithSocket(old *unstructured.Unstructured, cluster *clu
 ) (*unstructured.Unstructured, error) {
 	copied := nodeimages.CopyTemplateAs(old, cluster, old.GetName()+"-socket")
 	if d.mounted == "" {
-		d.mounted = socketInNodes
+		d.mounted = builtin.SocketInNodes
 		mounts, _, _ := unstructured.NestedSlice(copied.Object, mountsPath(old)...)
 		mounts = append(mounts, map[string]any{"hostPath": d.socket, "containerPath": d.mounted})
 		if err := unstructured.SetNestedSlice(copied.Object, mounts, mountsPath(old)...); err != nil {

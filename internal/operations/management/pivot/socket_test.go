@@ -37,7 +37,10 @@ func TestRolloutMustBePossible(t *testing.T) {
 		{"slipway.dev/update-strategy: inplace", "", "set it to Replace"},
 		{"cluster.x-k8s.io/paused: ''", "", "slipway rollout resume"},
 		{"", "mine", "to extraMounts of their template in ClusterClass mine"},
-		{"", builtin.Containers, "or into one without a class"},
+		{"", builtin.Containers, `of Cluster home, add {name: engineSocket, value: "/run/test.sock"} to spec.topology.variables`},
+		{"", builtin.ContainersV1, "change its class to slipway-containers-v2, add {name: engineSocket"},
+		{`slipway.dev/applied-settings: "updateStrategy=InPlaceOnly ClusterSettings/all\n"`, builtin.Containers,
+			"allow that with updateStrategy: InPlaceIfPossible in ClusterSettings/all"},
 	} {
 		w := newWorld(t)
 		w.cluster.Spec.Topology.ClassRef.Name = test.class
@@ -45,7 +48,7 @@ func TestRolloutMustBePossible(t *testing.T) {
 		w.DryRun, w.Source = true, fake.NewClientBuilder().WithScheme(runtime.NewScheme()).WithRESTMapper(mapper).WithObjects(template).Build()
 		controlPlane := parse(`{kind: KubeadmControlPlane, metadata: {name: home, annotations: {%s}},
   spec: {machineTemplate: {spec: {infrastructureRef: {apiGroup: %s, kind: %s, name: t}}}}}`, test.annotation, kind.Group, kind.Kind)
-		d := &docker{anyProvider: anyProvider{Options: w.Options}}
+		d := &docker{anyProvider: anyProvider{Options: w.Options}, socket: "/run/test.sock"}
 		_, err := d.provideSocket(t.Context(), clustertree.Tree{Cluster: w.cluster, ControlPlane: &contract.Object{Unstructured: controlPlane}})
 		if !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%+v: got %v", test, err)
