@@ -27,6 +27,8 @@ type Objects struct {
 	Clusters []Cluster
 	// Protected are the Clusters whose deletion the API refuses. That does not stop a reset.
 	Protected []string
+	// protections has the annotation that protects each of them, which may be misspelled.
+	protections map[types.NamespacedName]string
 	// ClaimedHosts may still run a node, although their cluster is gone. Other claims count for their cluster.
 	ClaimedHosts []types.NamespacedName
 	// SnapshotStores stay. SnapshotKeys are the Secrets with private keys of the snapshots, which are lost.
@@ -86,11 +88,11 @@ func readObjects(ctx context.Context, from standalone.Contents) (Objects, error)
 		}
 		byKind[o.Kind] = append(byKind[o.Kind], o)
 	}
-	var found Objects
+	found := Objects{protections: map[types.NamespacedName]string{}}
 	found.Clusters, found.ClaimedHosts = findClusters(byKind)
 	for _, o := range byKind[clusterv1.ClusterKind] {
-		if protection.Key(&metav1.ObjectMeta{Annotations: o.Metadata.Annotations}) != "" {
-			found.Protected = append(found.Protected, o.Metadata.String())
+		if key := protection.Key(&metav1.ObjectMeta{Annotations: o.Metadata.Annotations}); key != "" {
+			found.Protected, found.protections[o.Metadata.NamespacedName] = append(found.Protected, o.Metadata.String()), key
 		}
 	}
 	slices.Sort(found.Protected)

@@ -33,6 +33,10 @@ func (p *Plan) Refusal() error {
 			steps = append(steps, fmt.Sprintf("# repeat the slipway move or pivot of %s, or undo it: the same move with --rollback", cluster))
 		case isExternal(cluster.Kind):
 			orphans = append(orphans, fmt.Sprintf("Cluster %s (%s)", cluster, cluster.Kind))
+			if key := p.protections[cluster.NamespacedName]; key != "" {
+				steps = append(steps, fmt.Sprintf("# %s is protected from deletion; lift that only if you mean to lose it:", cluster),
+					shell.Command("kubectl annotate cluster %s -n %s %s", cluster.Name, cluster.Namespace, key+"-"))
+			}
 			steps = append(steps, shell.Command("slipway delete cluster %s -n %s --wait", cluster.Name, cluster.Namespace))
 			notes = []string{"To keep a cluster, move it instead of deleting it: slipway move NAME -n NAMESPACE --to OTHER-KUBECONFIG"}
 		}

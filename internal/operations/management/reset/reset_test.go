@@ -17,14 +17,17 @@ func TestRefusals(t *testing.T) {
 	for want, objects := range map[string][]*mvccpb.KeyValue{
 		"orphan Cluster team/a (HostCluster)\n":   {cluster("a", "HostCluster"), claimed, cluster("b", "DevCluster")},
 		"slipway delete cluster a -n team --wait": {cluster("a", "AWSCluster")},
-		"slipway up --detach --home":              {cluster("a", "AWSCluster")},
-		"slipway host release h -n team":          {claimed},
-		"team/a (ManagedControlPlane)":            {stored("Cluster", "a", "", `"controlPlaneRef": {"kind": "ManagedControlPlane"}`)},
-		"team/a (AWSMachine)":                     {cluster("a", "DevCluster"), stored("Machine", "m", "", `"clusterName": "a", `+on("AWSMachine"))},
-		"team/a (AWSMachinePool)":                 {stored("MachinePool", "p", "", `"clusterName": "a", "template": {"spec": {`+on("AWSMachinePool")+`}}`)},
-		"team/a (in a move)":                      {stored("Cluster", "a", `"slipway.dev/move": "{}"`, on("DevCluster"))},
-		"no container engine answers":             {cluster("older-than-the-record", "DockerCluster")},
-		"encrypted with another key":              {{Key: claimed.Key, Value: []byte("k8s:enc:secretbox:v1:lost:")}},
+		"kubectl annotate cluster a -n team slipway.dev/deletion-protection-\n  slipway delete cluster a": {
+			stored("Cluster", "a", `"slipway.dev/deletion-protection": "true"`, on("HostCluster")),
+		},
+		"slipway up --detach --home":     {cluster("a", "AWSCluster")},
+		"slipway host release h -n team": {claimed},
+		"team/a (ManagedControlPlane)":   {stored("Cluster", "a", "", `"controlPlaneRef": {"kind": "ManagedControlPlane"}`)},
+		"team/a (AWSMachine)":            {cluster("a", "DevCluster"), stored("Machine", "m", "", `"clusterName": "a", `+on("AWSMachine"))},
+		"team/a (AWSMachinePool)":        {stored("MachinePool", "p", "", `"clusterName": "a", "template": {"spec": {`+on("AWSMachinePool")+`}}`)},
+		"team/a (in a move)":             {stored("Cluster", "a", `"slipway.dev/move": "{}"`, on("DevCluster"))},
+		"no container engine answers":    {cluster("older-than-the-record", "DockerCluster")},
+		"encrypted with another key":     {{Key: claimed.Key, Value: []byte("k8s:enc:secretbox:v1:lost:")}},
 	} {
 		d := newDirectory(t, objects...)
 		d.expectRefusal(false, want)
