@@ -47,7 +47,8 @@ build: go ## build bin/slipway
 QUICKSTART_KUBECONFIG := bin/quickstart.kubeconfig
 # The modules arrive and the standard library compiles while packages are installed. The build repeats both, and reports their errors.
 # The image comes before the management cluster, because it obtains Kubernetes and the other programs at once.
-quickstart: go ## start a management cluster and create the cluster "quickstart" with three nodes
+# A second run leaves the cluster as its user has changed it. Earlier versions made it without a class, and create cluster completes such a one.
+quickstart: go ## start a management cluster and apply examples/quickstart.yaml, a cluster with three nodes
 	@unset KUBECONFIG
 	trap 'jobs -p | xargs -r kill 2>/dev/null || true' EXIT
 	go list -deps ./cmd/slipway >/dev/null 2>&1 &
@@ -58,8 +59,16 @@ quickstart: go ## start a management cluster and create the cluster "quickstart"
 	$(BUILD)
 	bin/slipway image build --kubernetes-version $(VERSION) >/dev/null
 	bin/slipway up --detach >/dev/null
-	bin/slipway create cluster quickstart --kubernetes-version $(VERSION) --worker-machine-count 2 --wait >/dev/null
 	ln -sfn "$$(bin/slipway image binaries --kubernetes-version $(VERSION))/kubectl" bin/kubectl
+	version=v$(patsubst v%,%,$(VERSION))
+	present=$$(bin/kubectl --kubeconfig "$(HOME_DIR)/kubeconfig" get clusters.cluster.x-k8s.io quickstart --ignore-not-found \
+		-o 'jsonpath={.metadata.name}:{.spec.topology.version}')
+	case $$present in
+	'') sed "s/^\( *version:\).*/\1 $$version/" examples/quickstart.yaml | bin/slipway apply -f - --yes --wait >/dev/null ;;
+	quickstart:) bin/slipway create cluster quickstart --kubernetes-version $(VERSION) --worker-machine-count 2 --wait >/dev/null ;;
+	quickstart:$$version) bin/slipway rollout status cluster/quickstart --timeout 10m >/dev/null ;;
+	*) echo "The cluster quickstart exists with Kubernetes $${present#*:}; pass that as VERSION, or upgrade or delete the cluster." >&2; exit 1 ;;
+	esac
 	(umask 077 && bin/slipway get kubeconfig quickstart >$(QUICKSTART_KUBECONFIG))
 	printf '\n'
 	bin/kubectl --kubeconfig $(QUICKSTART_KUBECONFIG) get nodes
