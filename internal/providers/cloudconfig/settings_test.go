@@ -27,7 +27,7 @@ func TestFilesInEffect(t *testing.T) {
 			t.Errorf("got %q; want %q", got, want)
 		}
 	}
-	if script := WithFilesInEffect([]Step{sysctls})[0].(Setup).Script; !strings.HasSuffix(script, `<<'END'`+"\n"+`{"`+sysctls.Path+`":"a = $(b)\nEND\n"}`+"\nEND") {
-		t.Errorf("the text does not stay text:\n%s", script)
+	if got := WithFilesInEffect([]Step{sysctls})[0].(Setup).Script; !strings.HasSuffix(got, `<<'END'`+"\n"+`{"`+sysctls.Path+`":"a = $(b)\nEND\n"}`+"\nEND") {
+		t.Errorf("the text does not stay text:\n%s", got)
 	}
 }
