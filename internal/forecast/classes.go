@@ -138,6 +138,8 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		return forecast, err
 	}
 	simulator.visible = visible
+	var copied CopyResult
+	simulator.copyFileSecrets(ctx, options.Source, options.DryRuns, &copied)
 	protected, had, index := simulator.protections(), simulator.assets(), simulator.protectionIndex(nil)
 	var newClusters []*unstructured.Unstructured // they belong to no wave
 	for _, dryRun := range options.DryRuns {
@@ -182,7 +184,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	simulator.addVolumes(&forecast)
 	simulator.addWindows(&forecast, policies)
 	forecast.warnOfMissingValues()
-	forecast.Notes = simulator.extensionNotes(options.DryRuns)
+	forecast.Notes = append(copied.Notes, simulator.extensionNotes(options.DryRuns)...)
 	forecast.finishRollouts()
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.rest.Losses = append(simulator.workerLosses(simulator.machineObjects()), forecast.rest.Losses...)

@@ -85,7 +85,7 @@ const clusterGroup = "cluster.x-k8s.io"
 
 // Copy fills an empty simulator from a management cluster. It writes nothing there and reads no values
 // of Secrets: the copies have the names, labels and owners of the Secrets, and placeholders for their
-// data. (Revisions of classes, the manifests of ClusterResourceSets and the changes of running updates are read,
+// data. (Revisions of classes, the manifests of ClusterResourceSets, the files of machines and the changes of running updates are read,
 // and the Workloads of the source read kubeconfigs to connect.)
 func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error) {
 	var copied CopyResult
@@ -102,6 +102,7 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 		return copied, err
 	}
 	s.copyAddonSecrets(ctx, source, &copied)
+	s.copyFileSecrets(ctx, source, nil, &copied)
 	s.copyUpdates(ctx, source, &copied)
 	for _, cluster := range s.clusterObjects() {
 		initialized := cluster.Status.Initialization.ControlPlaneInitialized

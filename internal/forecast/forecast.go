@@ -131,6 +131,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	if err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
+	simulator.copyFileSecrets(ctx, options.Source, options.DryRuns, &result)
 	protected, had, index := simulator.protections(), simulator.assets(), simulator.protectionIndex(nil)
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)

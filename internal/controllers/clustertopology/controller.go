@@ -66,6 +66,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),
 			extensions.Output(),
+			engine.Writes(secretKind, "create", "patch", "delete"),
 			engine.Writes(deploymentKind, "create", "patch", "delete"),
 			engine.Writes(poolKind, "create", "patch", "delete"),
 			engine.Writes(healthCheckKind, "create", "patch", "delete"),

@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/safety/windows"
 	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
@@ -63,6 +64,8 @@ type Snapshot struct {
 	Replaced []*contract.Object
 	// UsedTemplates are the names of templates to which MachineSets and OtherWorkers refer.
 	UsedTemplates []string
+	// Files has the Secrets of the files; nil if the Cluster has none from Secrets.
+	Files *filecopies.Observed `json:",omitempty"`
 	// Hooks are the life-cycle hooks that have handlers, and External the answers of the extensions that the class names.
 	Hooks    map[hooks.Hook]hooks.Progress
 	External hooks.Answer[External]
@@ -145,7 +148,9 @@ func (o *observer) observeAll() error {
 		return err
 	}
 	o.used = topology.TemplatesOf(o.snapshot.Class)
-	for _, observe := range []func() error{o.observeControlPlane, o.observeWorkers, o.observePoolKinds, o.observeHealthChecks, o.observeReplaced, o.observeUsedTemplates} {
+	for _, observe := range []func() error{
+		o.observeControlPlane, o.observeWorkers, o.observePoolKinds, o.observeHealthChecks, o.observeReplaced, o.observeUsedTemplates, o.observeFiles,
+	} {
 		if err := observe(); err != nil {
 			return err
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 	"github.com/slipway-project/slipway/internal/model/topology/hooks"
 )
 
@@ -60,6 +61,9 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	}
 	if s.RevisionIsStored {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
+	}
+	if s.Files != nil {
+		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(filesRecheck)))
 	}
 	decided.Recheck = plan.Earliest(decided.Recheck, s.External.RecheckAt, s.Gate.Recheck)
 	result := plan.New(decided, shown)
@@ -118,11 +122,16 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	if err != nil {
 		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
 	}
+	files := resolveFiles(s)
+	input.FileEntries = files.Entries
 	wanted, err := topology.Compute(input)
 	if err != nil {
 		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()).ForSubject(missingTemplate(s)), found
 	}
-	c := &changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}
+	c := &changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets, files: files}
+	if files.Problem.Text != "" {
+		return c.withoutFiles(wanted), found
+	}
 	refusal, warnings := c.checkValues(wanted)
 	if refusal != "" {
 		return c.scaleOnly(wanted, clusterv1.ReconcileFailedReason, refusal), found
@@ -188,6 +197,11 @@ func decideChanges(c *changes, wanted topology.Objects) plan.Decision {
 	if problem := takenName(c.Snapshot, wanted.Workers); problem != "" {
 		return plan.Block(clusterv1.ReconcileFailedReason, problem).RecheckAt(c.Now.Add(unwatchedRecheck))
 	}
+	// A step of its own, because the names of the entries follow from the salt of the store that exists afterwards.
+	if add := c.files.Add(); add != nil {
+		return plan.Act("CopyingFiles", "", add)
+	}
+	c.files.Mark(wanted.ControlPlane)
 	c.planAll(wanted)
 	switch {
 	case len(c.actions) > 0:
@@ -285,6 +299,7 @@ type changes struct {
 	waitsFor string
 	// secrets are the texts in the wanted objects that come from variables.
 	secrets []string
+	files   filecopies.Copies
 	actions []plan.Action
 }
 
@@ -306,6 +321,7 @@ func (c *changes) planAll(wanted topology.Objects) {
 	c.applyHealthChecks(slices.DeleteFunc(healthChecks, func(check *unstructured.Unstructured) bool { return check == nil }))
 	c.deleteWorkers(wanted.Workers)
 	c.deleteReplaced()
+	c.pruneFiles()
 }
 
 // controlPlaneWaits reports whether the control plane has not got its next version yet. Other changes wait for it, because each

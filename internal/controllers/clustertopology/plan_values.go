@@ -29,6 +29,7 @@ func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings
 		return changed, nil
 	}
 	situation := builtin.Situation{IsNew: c.ControlPlane == nil, Port: settings.WithRanges(c.Cluster).APIServerPort, HasOwnFiles: hasOwnFiles(wanted.ControlPlane)}
+	situation.SecretContent = c.files.Content
 	if record, found := fixed.Of(c.Cluster); found {
 		situation.Port = record.Network.APIServerPort
 	}

@@ -3,10 +3,10 @@
 package settings
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +31,9 @@ const (
 	RemovalTime = 10 * time.Second
 )
 
-// EditedUntil returns the end of a delay after the last edit of a spec by a file; zero if that has passed. Controllers and commands make
+var contentField = regexp.MustCompile(`"f:(spec|data|stringData)"`)
+
+// EditedUntil returns the end of a delay after the last edit of a spec or data by a file; zero if that has passed. Controllers and commands make
 // whole changes, so they do not count. Nor does a time from a clock that is far ahead.
 func EditedUntil(object metav1.Object, now time.Time, delay time.Duration) (until time.Time) {
 	for _, entry := range object.GetManagedFields() {
@@ -40,7 +42,7 @@ func EditedUntil(object metav1.Object, now time.Time, delay time.Duration) (unti
 		}
 		end := entry.Time.Add(delay)
 		recent := end.After(now) && end.Sub(now) <= 2*delay
-		if recent && end.After(until) && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:spec"`)) {
+		if recent && end.After(until) && contentField.Match(entry.FieldsV1.GetRawBytes()) {
 			until = end
 		}
 	}

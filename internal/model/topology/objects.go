@@ -14,6 +14,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -40,6 +42,8 @@ type Input struct {
 	// Discovered and Patched are the answers of extensions; see DiscoverVariables and AskPatches.
 	Discovered Discovered
 	Patched    Patched
+	// FileEntries are the keys of the copies of the files that a built-in class takes from Secrets.
+	FileEntries map[builtin.SecretKey]string
 	// Draft leaves out external patches. The objects must not be applied.
 	Draft bool
 	// Cancel is closed when the result is no longer needed; Compute then fails soon. May be nil.
@@ -192,6 +196,7 @@ func (b *builder) template(ref clusterv1.ClusterClassTemplateReference, of use, 
 	if template == nil {
 		return nil, &MissingTemplateError{Ref: ref, Namespace: b.Class.Namespace, Class: b.Class.Name}
 	}
+	values = filecopies.Redirect(b.Cluster, values, b.FileEntries)
 	if HasExternalPatches(b.Class) {
 		return &contract.Object{Unstructured: b.externallyPatched(ref, of, values), Contract: template.Contract}, nil
 	}

@@ -134,6 +134,9 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if !p.withoutWarnings {
 		hazards = append(hazards, p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))...)
 	}
+	if proposal.fileUsers, err = usersOfFiles(ctx, p.Client, proposal.results); err != nil {
+		return nil, err
+	}
 	classes, err := forecast.AffectedClasses(ctx, reader, question.DryRuns, p.deletions...)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/forecast"
@@ -34,6 +35,8 @@ type Proposal struct {
 	writes  []Write
 	results []forecast.DryRunResult
 	basis   *basis
+	// fileUsers take files from the written Secrets.
+	fileUsers []client.ObjectKey
 }
 
 // Changed returns the number of objects that the writes create or change.

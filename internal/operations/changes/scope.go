@@ -58,7 +58,7 @@ func mayAffectOthers(result forecast.DryRunResult) bool {
 	return result.Before != nil && (clusterOf(object) == "" || mayBeShared(object))
 }
 
-// Clusters returns the clusters of the written objects, and of the written classes.
+// Clusters returns the clusters of the written objects, and those that use the written classes or files from the written Secrets.
 func (p *Proposal) Clusters() (clusters []client.ObjectKey) {
 	add := func(namespace, name string) {
 		if key := (client.ObjectKey{Namespace: namespace, Name: name}); name != "" && !slices.Contains(clusters, key) {
@@ -67,6 +67,9 @@ func (p *Proposal) Clusters() (clusters []client.ObjectKey) {
 	}
 	for _, result := range p.results {
 		add(result.After.GetNamespace(), clusterOf(result.After))
+	}
+	for _, user := range p.fileUsers {
+		add(user.Namespace, user.Name)
 	}
 	for _, user := range p.basis.users {
 		namespace, name, _ := strings.Cut(user, "/")

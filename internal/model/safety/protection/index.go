@@ -16,6 +16,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
+	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 	"github.com/slipway-project/slipway/internal/model/volumes/volumetasks"
 )
 
@@ -203,6 +204,9 @@ func secretsOfFiles(controlPlanes []controlplanev1.KubeadmControlPlane) map[type
 		key := types.NamespacedName{Namespace: controlPlanes[i].Namespace, Name: controlPlanes[i].Name}
 		for _, file := range controlPlanes[i].Spec.KubeadmConfigSpec.Files {
 			all[key] = append(all[key], file.ContentFrom.Secret.Name)
+		}
+		if _, found := controlPlanes[i].Labels[filecopies.StoreLabel]; found { // it may have only files of workers
+			all[key] = append(all[key], filecopies.StoreName(controlPlanes[i].Labels[clusterv1.ClusterNameLabel]))
 		}
 	}
 	return all

@@ -34,7 +34,10 @@ func Confirmed(ctx context.Context, c client.Client, tree clustertree.Tree, prob
 			return true
 		}
 		return slices.ContainsFunc(plans, func(next forecast.ControllerPlan) bool {
-			return next.Object == source.Kind+" "+client.ObjectKey{Namespace: source.GetNamespace(), Name: source.GetName()}.String() && acts(tree, source, next)
+			// The topology notices a corrected Secret only at its next poll.
+			corrected := p.Condition.Type == clusterv1.TopologyReconciledCondition && next.Outcome == string(plan.Converged)
+			isOfSource := next.Object == source.Kind+" "+client.ObjectKey{Namespace: source.GetNamespace(), Name: source.GetName()}.String()
+			return isOfSource && (corrected || acts(tree, source, next))
 		})
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -27,10 +28,13 @@ var StartingControllers = []string{"topology", "machinedeployment"}
 // NotStarted describes a change that has not reached the groups yet; empty for none. The plans are from the StartingControllers.
 func (s Status) NotStarted(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster, plans []forecast.ControllerPlan) string {
 	for _, next := range plans {
-		selected := len(s.Only) == 0 || strings.HasPrefix(next.Object, clusterv1.ClusterKind+" ") ||
-			slices.Contains(s.Only, strings.Replace(next.Object, " "+cluster.Namespace, "", 1))
+		ofCluster := strings.HasPrefix(next.Object, clusterv1.ClusterKind+" ")
+		selected := len(s.Only) == 0 || ofCluster || slices.Contains(s.Only, strings.Replace(next.Object, " "+cluster.Namespace, "", 1))
 		if selected && len(next.Actions) > 0 {
 			return next.Object + " is about to " + next.Actions[0].Action
+		}
+		if ofCluster && next.Reason == configv1.WaitingForSettingsReason { // a changed Secret changes no generation
+			return next.Object + ": " + next.Message
 		}
 	}
 	class, revision := &clusterv1.ClusterClass{}, cluster.Annotations[topology.RevisionAnnotation]
