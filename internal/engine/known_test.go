@@ -98,6 +98,7 @@ func TestKnownSecretsWithoutWatch(t *testing.T) {
 	k.expect(k.known, "1", 0)
 	k.expect(k.known, "1", 1, Fresh())
 	k.expect(k.known.Confirmed(), "1", 1)
+	k.expect(k.known, "1", 1, Current())
 	k.apply(k.foreign, "2")
 	k.now = k.now.Add(unwatchedTTL)
 	k.meanwhile = func() { k.apply(k.own, "3") }

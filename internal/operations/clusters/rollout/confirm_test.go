@@ -49,6 +49,10 @@ func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
 		return []forecast.ControllerPlan{{Object: object, Outcome: "Acting", Actions: []forecast.PlannedAction{{Action: "apply X"}}}}
 	}
 	const failing = `{type: machinedeployment.slipway.dev/Failing, status: "True", reason: ActionFailed}`
+	noSecret := []string{`Reconciled, status: "True"`, `Reconciled, status: "False", reason: ReconcileFailed`, needsNewMachines, ""}
+	topology := func(outcome string) []forecast.ControllerPlan {
+		return []forecast.ControllerPlan{{Object: "Cluster ns/a", Outcome: outcome}}
+	}
 	const never = "{name: w, metadata: {annotations: {slipway.dev/update-strategy: Replace}}}"
 	for name, test := range map[string]struct {
 		objects string
@@ -67,6 +71,8 @@ func TestNoCauseFromBeforeAChangeEndsAWait(t *testing.T) {
 		"other workers change":              {missingTemplate, nil, acting("MachineDeployment ns/other"), true},
 		"the step of the owner fails": {missingTemplate, []string{`{type: RollingOut, status: "True", message: ""}`, failing},
 			acting("MachineDeployment ns/w"), true},
+		"a Secret is missing":     {blockedWorkers, noSecret, topology("Blocked"), true},
+		"the Secret has returned": {blockedWorkers, noSecret, topology("Converged"), false},
 		"the template exists now": {missingTemplate, []string{"missing", "created"}, nil, false},
 		"the Cluster is paused":   {missingTemplate, []string{`"False"`, `"True"`, "paused: false", "paused: true", "Blocked", "Waiting"}, nil, true},
 		"the Cluster was resumed": {missingTemplate, []string{`"False"`, `"True"`, "Blocked", "Waiting"}, nil, false},

@@ -28,3 +28,10 @@ func TestStalledReadEndsAtTheDeadline(t *testing.T) {
 		}
 	})
 }
+
+func TestAChangeThatWaitsForTheRestOfItsCommitHasNotStarted(t *testing.T) {
+	plans := []forecast.ControllerPlan{{Object: "Cluster default/demo", Reason: "WaitingForSettings", Message: "soon"}}
+	if got := (Status{}).NotStarted(t.Context(), nil, treeOf(t, completeCluster).Cluster, plans); got != "Cluster default/demo: soon" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -82,6 +82,12 @@ var unitTests = map[string]struct {
 		Secret own <Cluster/a
 		Secret common`,
 		[]string{"Cluster/a Secret/own | ", "Cluster/b | Secret/common"}},
+	"the Secret of a file is shared, and its copies follow their Cluster": {`
+		Cluster a {spec: {topology: {variables: [{name: files, value: [{path: /a, secret: {name: s, key: k}}]}]}}}
+		Plane p <Cluster/a {spec: {files: [{contentFrom: {secret: {name: a-file-copies, key: k}}}]}}
+		Secret a-file-copies <Cluster/a
+		Secret s`,
+		[]string{"Cluster/a Plane/p Secret/a-file-copies | Secret/s"}},
 	"objects that are not adopted yet": {`
 		Cluster a {spec: {infrastructureRef: {kind: Infra, name: x}}}
 		Infra x
