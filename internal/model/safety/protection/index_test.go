@@ -18,7 +18,8 @@ clusters:
 - {metadata: {namespace: b, name: prod, labels: {tier: prod}}}
 controlPlanes:
 - {metadata: {namespace: a, name: dev}, spec: {kubeadmConfigSpec: {files: [{contentFrom: {secret: {name: other-file}}}]}}}
-- {metadata: {namespace: a, name: prod}, spec: {kubeadmConfigSpec: {files: [{content: text}, {contentFrom: {secret: {name: encryption}}}]}}}
+- {metadata: {namespace: a, name: prod, labels: {slipway.dev/file-copies: "", cluster.x-k8s.io/cluster-name: prod}},
+   spec: {kubeadmConfigSpec: {files: [{content: text}, {contentFrom: {secret: {name: encryption}}}]}}}
 hosts:
 - {metadata: {namespace: a}, spec: {keySecret: shared, jump: {keySecret: dev-jump}, claim: {cluster: dev, phase: Active}}}
 - {metadata: {namespace: a}, spec: {keySecret: shared, jump: {keySecret: "x\nCluster/dev"}, claim: {cluster: prod, phase: Releasing}}}
@@ -53,6 +54,7 @@ Secret/age prod
 Secret/bucket prod
 Secret/dev-jump -
 Secret/encryption prod
+Secret/prod-file-copies prod
 Secret/shared prod
 `}
 	expect := func(state string, earlier Index, protects bool) {
