@@ -61,10 +61,12 @@ func (r *repository) filesOnMachines() string {
 	return strings.Join(slices.Sorted(slices.Values(lines)), " ")
 }
 
-// updatedSince returns the Machines that a command or a controller has changed since an index of Actions.
+// updatedSince returns the Machines with an update in place since an index of Actions.
 func (r *repository) updatedSince(before int) (names []string) {
 	for _, machine := range r.machineObjects() {
-		isUpdate := func(action Action) bool { return strings.Contains(action.Target, machine.Name+"-update-") }
+		isUpdate := func(action Action) bool {
+			return action.Verb == updateInPlace && strings.HasSuffix(action.Target, "/"+machine.Name)
+		}
 		if slices.ContainsFunc(r.Actions()[before:], isUpdate) {
 			names = append(names, machine.Name)
 		}
@@ -101,7 +103,8 @@ func TestAChangedSecretReachesItsMachinesInPlace(t *testing.T) {
 	r.expect(r.updatedSince(before), `^\[\]$`)
 
 	planned := r.plan(r.applied.contents("1", "B"))
-	r.expect(planned.Text(), "KubeadmControlPlane.*in place", "!MachineDeployment.*in place", "!delete Machine")
+	r.expect(planned.Text(), "in place, no drain: files", "!delete Machine")
+	r.expect(len(planned.Ways), "^3$")
 	r.commit(r.applied.contents("1", "B"))
 	r.expect(r.filesOnMachines(), "^1 1B 1B 1B$")
 	r.expect(len(r.updatedSince(before)), "^3$")
@@ -109,7 +112,7 @@ func TestAChangedSecretReachesItsMachinesInPlace(t *testing.T) {
 	r.expectNoContents(planned, planned.Text())
 
 	r.commit(r.applied.source(fileLabel, `data: {all: "/wAK", own: ""}`))
-	if got, want := r.filesOnMachines(), strings.TrimSpace(strings.Repeat("\xff\x00\n ", 4)+"."); got+" ." != want {
+	if got := r.filesOnMachines(); got != strings.Join(slices.Repeat([]string{"\xff\x00\n"}, 4), " ") {
 		t.Errorf("binary and empty contents: got %q", got)
 	}
 
