@@ -53,8 +53,9 @@ func (r *repository) filesOnMachines() string {
 			r.t.Fatal(err)
 		}
 		for _, file := range config.Spec.Files {
-			from := file.ContentFrom.Secret
-			line += strings.TrimPrefix(string(r.secretNamed(r.t, from.Name).Data[from.Key]), secretMarker)
+			if from := file.ContentFrom.Secret; from.Name != "" {
+				line += strings.TrimPrefix(string(r.secretNamed(r.t, from.Name).Data[from.Key]), secretMarker)
+			}
 		}
 		lines = append(lines, line)
 	}

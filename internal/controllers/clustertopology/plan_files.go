@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -38,7 +39,7 @@ func resolveFiles(s Snapshot) filecopies.Copies {
 
 // withoutFiles is the decision while a Secret cannot be used. The existing templates keep their copies, so scaling and repairs continue.
 func (c *changes) withoutFiles(wanted topology.Objects) plan.Decision {
-	decided := c.scaleOnly(wanted, c.files.Problem.Text)
+	decided := c.scaleOnly(wanted, clusterv1.ReconcileFailedReason, c.files.Problem.Text)
 	if secret := c.files.Problem.Secret; secret != "" && decided.Outcome.Kind == plan.Blocked {
 		return decided.For(secretKind.Kind, secret)
 	}
