@@ -149,6 +149,7 @@ func (r *repository) plan(next files) Forecast {
 	}
 	options := forecastOptions(r.t, r.Simulator, nil, texts...)
 	options.Controllers, options.Deletions = settingsControllers(), r.deletionsOf(r.t, pruned...)
+	options.Source.Reader = chartSource{fakeManagementCluster: fakeManagementCluster{r.Simulator}}
 	classes, err := AffectedClasses(r.t.Context(), r.Store, options.DryRuns, options.Deletions...)
 	if err != nil {
 		r.t.Fatal(err)
@@ -160,7 +161,6 @@ func (r *repository) plan(next files) Forecast {
 		}
 		return effects.Whole()
 	}
-	options.Source.Reader = chartSource{fakeManagementCluster: fakeManagementCluster{r.Simulator}}
 	forecast, err := RunForecast(r.t.Context(), options)
 	if err != nil {
 		r.t.Fatal(err)

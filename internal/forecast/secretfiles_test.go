@@ -160,7 +160,7 @@ func TestAClusterWithoutItsSecretKeepsItsFiles(t *testing.T) {
 	}
 	r.run(t)
 	r.expect(r.filesOnMachines(), "^1 1 1A 1A 1A$")
-	r.expect(r.condition(clusterv1.AvailableCondition), "Status:True")
+	r.expect(r.Report(false).Text(), "3/3 Machines available", "2/2 Machines available")
 	r.commit(r.applied.contents("1", "A"))
 	r.expect(r.condition(clusterv1.TopologyReconciledCondition), "Status:True")
 	r.expect(r.updatedSince(before), `^\[\]$`)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/forecast"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
