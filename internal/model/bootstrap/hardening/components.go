@@ -19,6 +19,8 @@ const (
 	policyFile = "slipway-audit-policy.yaml"
 	// auditFolder differs from the usual folders, because two volumes must not have one path. The agent of hosts removes it.
 	auditFolder = "/var/log/slipway-audit"
+	// classVolume has the files that a built-in class gives to the control plane.
+	classVolume = "slipway-files"
 
 	encryptionFlag = "encryption-provider-config"
 	rootlessGate   = "RootlessControlPlane"
@@ -47,12 +49,12 @@ rules:
   verbs: [create, update, patch, delete, deletecollection]
 `
 
-// inCertificates returns a path in the folder that every API server mounts, whatever the user's volumes are.
 // EntryFile returns the path of the Entry on control-plane machines.
 func EntryFile(config bootstrapv1.ClusterConfiguration) string {
 	return inCertificates(config, keyFile)
 }
 
+// inCertificates returns a path in the folder that every API server mounts, whatever the user's volumes are.
 func inCertificates(config bootstrapv1.ClusterConfiguration, name string) string {
 	return path.Join(cmp.Or(config.CertificatesDir, "/etc/kubernetes/pki"), name)
 }
@@ -77,6 +79,20 @@ func getsAuditLog(config bootstrapv1.ClusterConfiguration) bool {
 	return !isRootless(config) && !hasFlag(config.APIServer.ExtraArgs, "audit-policy-file", "audit-log-path", "audit-webhook-config-file")
 }
 
+// logsByPolicyOfClass reports whether the policy is a file of a built-in class, and the user sends its log to no other place than auditFolder.
+func logsByPolicyOfClass(config bootstrapv1.ClusterConfiguration) bool {
+	server := config.APIServer
+	isIn := func(name, folder string) bool {
+		return slices.ContainsFunc(server.ExtraArgs, func(flag bootstrapv1.Arg) bool {
+			return flag.Name == name && flag.Value != nil && strings.HasPrefix(path.Clean(*flag.Value), folder+"/")
+		})
+	}
+	ofClass := slices.ContainsFunc(server.ExtraVolumes, func(volume bootstrapv1.HostPathMount) bool {
+		return volume.Name == classVolume && isIn("audit-policy-file", volume.MountPath)
+	})
+	return ofClass && !isRootless(config) && (isIn("audit-log-path", auditFolder) || !hasFlag(server.ExtraArgs, "audit-log-path", "audit-webhook-config-file"))
+}
+
 // Components returns a configuration with the flags that the user has not set.
 func (m Mode) Components(config bootstrapv1.ClusterConfiguration) bootstrapv1.ClusterConfiguration {
 	if m == Off {
@@ -90,7 +106,7 @@ func (m Mode) Components(config bootstrapv1.ClusterConfiguration) bootstrapv1.Cl
 	if m == WithKey {
 		addFlag(&server.ExtraArgs, encryptionFlag, inCertificates(config, keyFile))
 	}
-	if !getsAuditLog(config) {
+	if !getsAuditLog(config) && !logsByPolicyOfClass(config) {
 		return config
 	}
 	addFlag(&server.ExtraArgs, "audit-policy-file", inCertificates(config, policyFile))
