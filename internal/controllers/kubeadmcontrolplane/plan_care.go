@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd"
@@ -77,8 +78,12 @@ func nextCare(s *state) etcdcare.Step {
 }
 
 // configuredQuota is 0 when the flag is missing or no number.
-func configuredQuota(controlPlane *controlplanev1.KubeadmControlPlane) (quota int64) {
-	for _, arg := range controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration.Etcd.Local.ExtraArgs {
+func configuredQuota(controlPlane *controlplanev1.KubeadmControlPlane) int64 {
+	return quotaIn(controlPlane.Spec.KubeadmConfigSpec)
+}
+
+func quotaIn(spec bootstrapv1.KubeadmConfigSpec) (quota int64) {
+	for _, arg := range spec.ClusterConfiguration.Etcd.Local.ExtraArgs {
 		if arg.Name == "quota-backend-bytes" && arg.Value != nil {
 			quota, _ = strconv.ParseInt(*arg.Value, 0, 64)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// settingsProblem returns the first setting that kubeadm would refuse on a new machine.
+// settingsProblem returns the first setting that kubeadm would refuse on a new machine, or that would stop etcd.
 func settingsProblem(s *state, step bootstrap.Step) error {
 	endpoint, network := fixed.Endpoint(s.Cluster), fixed.Network(s.Cluster)
 	problem := bootstrap.Check("spec.kubeadmConfigSpec", bootstrap.Input{
@@ -22,7 +22,7 @@ func settingsProblem(s *state, step bootstrap.Step) error {
 		},
 	})
 	if problem == nil {
-		return nil
+		return quotaProblem(s)
 	}
 	return plan.RedactError(problem, plan.LiveObject(kind, s.ControlPlane))
 }

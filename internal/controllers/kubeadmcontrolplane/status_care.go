@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // etcdSpaceLowCondition is nil while etcd has room. Its message has no sizes, because each change would be a write.
@@ -28,7 +29,7 @@ func etcdSpaceLowCondition(s *state) *metav1.Condition {
 	next := step.Reason
 	switch {
 	case next == "":
-		next = "delete objects in the workload cluster, or raise quota-backend-bytes in spec.kubeadmConfigSpec.clusterConfiguration.etcd.local.extraArgs"
+		next = "delete objects in the workload cluster, or raise " + quotaSetting(s)
 	case skipsEtcdCare(s):
 		next = "make room with etcdctl, or remove the annotation " + controlplanev1.SkipEtcdCareAnnotation
 	case !full && !settledForCare(s):
@@ -37,6 +38,8 @@ func etcdSpaceLowCondition(s *state) *metav1.Condition {
 		next = s.LastFailure.Message
 	case step.Operation != nil:
 		next = "unused space is being freed"
+	case step.Blocked && full && s.Cluster != nil && builtin.IsCurrent(s.Cluster):
+		next += "; then raise " + quotaSetting(s)
 	}
 	if full {
 		return new(conditions.True(condition, controlplanev1.EtcdFullReason, etcdFull+next))

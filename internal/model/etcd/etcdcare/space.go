@@ -63,6 +63,12 @@ func (s Space) Percent() float64 {
 	return 100 * float64(s.Size) / float64(s.Quota)
 }
 
+// IsCrampedBy reports whether a value of the flag quota-backend-bytes would lower the quota, and leave the database no room.
+func (s Space) IsCrampedBy(configuredQuota int64) bool {
+	lowered := Space{Size: s.Size, Quota: cmp.Or(configuredQuota, defaultQuota)}
+	return lowered.Percent() > max(RoomPercent, s.Percent())
+}
+
 // fragmented reports whether a defragmentation frees enough to block the member for it.
 func (s Space) fragmented() bool {
 	free := s.Size - s.InUse

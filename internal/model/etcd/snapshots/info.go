@@ -60,8 +60,8 @@ func Mismatch(info Info, kubernetes string, identity Identity, spec bootstrapv1.
 		return fmt.Sprintf("snapshot %s %s", info.Name, problem)
 	}
 	if limit := quota(local); limit > 0 && info.Size > limit {
-		return fmt.Sprintf("snapshot %s has %d bytes, and etcd would refuse writes above %d; raise quota-backend-bytes in etcd.local.extraArgs, "+
-			"or choose a smaller snapshot", info.Name, info.Size, limit)
+		return fmt.Sprintf("snapshot %s has %d bytes, and etcd would refuse writes above %d; raise the variable etcdQuota or "+
+			"quota-backend-bytes in etcd.local.extraArgs, or choose a smaller snapshot", info.Name, info.Size, limit)
 	}
 	return ""
 }
