@@ -143,6 +143,11 @@ func testClassPolicy(t *testing.T, config *rest.Config) {
 	c.must(c.user.Create(t.Context(), c.cluster))
 	c.must(c.user.Create(t.Context(), c.class))
 	c.apply("warning: has no variable later", "name: zone", "name: later")
+	// An earlier version has created this built-in class, and the controllers extend it for the first Cluster that needs it.
+	c.must(c.user.Create(t.Context(), c.parse(policyClass, "{name: small, namespace", "{name: slipway-memory-v2, namespace")))
+	c.apply("warning: has no variable later", "name: small", "name: slipway-memory-v2", "value: a}", "value: a}, {name: later, value: 8Gi}")
+	c.apply("", "name: small", "name: slipway-memory-v2", "value: a}", "value: a}, {name: etcdQuota, value: 8Gi}")
+	c.apply("warning: has no variable etcdQuota", "value: a}", "value: a}, {name: etcdQuota, value: 8Gi}")
 	c.checkValues()
 	c.checkPins()
 	c.checkVersions()

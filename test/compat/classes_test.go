@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -27,8 +28,8 @@ const (
 	releasedAPI = "released"
 )
 
-// TestBuiltinClasses gives the present controllers the Clusters that earlier versions made from each built-in class. A class has to stay
-// the same, its Clusters have to keep the objects that Machines are made from, and their settings have to stay in effect.
+// TestBuiltinClasses gives the present controllers the Clusters that earlier versions made from each built-in class. A class may only gain
+// additions, its Clusters have to keep the objects that Machines are made from, and their settings have to stay in effect.
 func TestBuiltinClasses(t *testing.T) {
 	t.Parallel()
 	empty := emptyAPI(t)
@@ -36,7 +37,7 @@ func TestBuiltinClasses(t *testing.T) {
 		b := newClassBench(t, empty, m, a.objects(m, managementAPI))
 		b.settleClasses()
 		facts := []fact{
-			{"the class differs in", listOf(differences(a.objects(m, releasedAPI), builtin.Objects(m.Key.Namespace, m.Key.Name)))},
+			{"the class differs in", listOf(differences(extended(t, a.objects(m, releasedAPI)), builtin.Objects(m.Key.Namespace, m.Key.Name)))},
 			{"leads to", listOf(slices.DeleteFunc(b.work, func(text string) bool { return !partOfMachines.MatchString(kindInNote(text)) }))},
 		}
 		for _, object := range contentOf(b.management) {
@@ -46,6 +47,23 @@ func TestBuiltinClasses(t *testing.T) {
 		}
 		return facts
 	})
+}
+
+// extended gives a released class the additions of the present one, as the controllers do. "leads to" shows that they change no Cluster.
+func extended(t *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+	objects, class := slices.Clone(objects), &clusterv1.ClusterClass{}
+	at := slices.IndexFunc(objects, func(object *unstructured.Unstructured) bool { return object.GetKind() == clusterv1.ClusterClassKind })
+	must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(objects[at].Object, class))
+	now, err := runtime.DefaultUnstructuredConverter.ToUnstructured(builtin.Extended(class))
+	must(t, err)
+	objects[at] = objects[at].DeepCopy()
+	objects[at].SetAnnotations(builtin.Extended(class).Annotations)
+	for _, field := range []string{"variables", "patches"} {
+		had, _, _ := unstructured.NestedSlice(objects[at].Object, "spec", field)
+		has, _, _ := unstructured.NestedSlice(now, "spec", field)
+		must(t, unstructured.SetNestedSlice(objects[at].Object, append(had, has[len(had):]...), "spec", field))
+	}
+	return objects
 }
 
 // kindInNote returns the kind in a text of noteChange.

@@ -90,7 +90,7 @@ type ClusterSnapshot struct {
 	LacksClass bool
 	// LostTemplates are the deleted templates of its built-in class.
 	LostTemplates []*unstructured.Unstructured
-	// Class is the built-in class of a Cluster whose endpoint is a name.
+	// Class is the built-in class of a Cluster that may need more than an earlier version has put into it.
 	Class *clusterv1.ClusterClass
 	Sets  []addonsv1.ClusterResourceSet
 	// Updater is true if a runtime extension updates Machines, and nil if that is unknown.
@@ -119,7 +119,7 @@ func observeCluster(ctx context.Context, reader engine.Reader, key engine.Key) (
 		found := &clusterv1.ClusterClass{}
 		err := reader.Get(ctx, class, found, client.UnsafeDisableDeepCopy)
 		s.LacksClass = apierrors.IsNotFound(err)
-		if err == nil && builtin.HasNamedEndpoint(cluster) {
+		if err == nil && (builtin.HasNamedEndpoint(cluster) || builtin.UsesAdditions(cluster)) {
 			s.Class = found
 		}
 		if err == nil {

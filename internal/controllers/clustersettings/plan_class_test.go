@@ -20,6 +20,9 @@ func TestAnEarlierClassGetsTheEndpointTypeName(t *testing.T) {
 	if actions := s.extendClass(); len(actions) > 0 {
 		t.Errorf("the present class gets %v", actions)
 	}
+	s.Cluster.Spec.Topology = clusterv1.Topology{ClassRef: clusterv1.ClusterClassRef{Name: builtin.Hosts}, Variables: []clusterv1.ClusterVariable{
+		{Name: "endpointType", Value: clusterv1.JSON{Raw: []byte(`"Name"`)}},
+	}}
 	values := &s.Class.Spec.Variables[2].Schema.OpenAPIV3Schema.Enum
 	*values = (*values)[:2]
 	actions := s.extendClass()

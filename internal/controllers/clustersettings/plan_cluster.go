@@ -26,7 +26,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/settings"
+	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
+	"github.com/slipway-project/slipway/internal/model/topology/disclosure"
 )
 
 const clusterController = "cluster-settings"
@@ -175,13 +177,30 @@ func (s ClusterSnapshot) extendClass() []plan.Action {
 	if s.Class == nil {
 		return nil
 	}
-	at := builtin.AllowName(s.Class.DeepCopy())
-	if at < 0 {
+	var operations []plan.PatchOperation
+	add := func(path string, value any) {
+		operations = append(operations, plan.PatchOperation{Op: "add", Path: path, Value: value})
+	}
+	if extended := builtin.Extended(s.Class); builtin.UsesAdditions(s.Cluster) {
+		if len(extended.Spec.Variables) > len(s.Class.Spec.Variables) {
+			add("/spec/variables", extended.Spec.Variables)
+		}
+		if len(extended.Spec.Patches) > len(s.Class.Spec.Patches) {
+			add("/spec/patches", extended.Spec.Patches)
+		}
+		if public := extended.Annotations[disclosure.Annotation]; public != s.Class.Annotations[disclosure.Annotation] && len(s.Class.Annotations) > 0 {
+			add("/metadata/annotations/"+topology.EscapePointer(disclosure.Annotation), public)
+		}
+	}
+	if at := builtin.AllowName(s.Class.DeepCopy()); at >= 0 && builtin.HasNamedEndpoint(s.Cluster) {
+		add(fmt.Sprintf("/spec/variables/%d/schema/openAPIV3Schema/enum/-", at), string(hostsv1.EndpointName))
+	}
+	if len(operations) == 0 {
 		return nil
 	}
-	return []plan.Action{hosts.PatchSpec(classKind, s.Class, "Cluster "+s.Cluster.Name+" has an endpoint of the type Name", plan.PatchOperation{
-		Op: "add", Path: fmt.Sprintf("/spec/variables/%d/schema/openAPIV3Schema/enum/-", at), Value: string(hostsv1.EndpointName),
-	})}
+	patch := hosts.PatchSpec(classKind, s.Class, "Cluster "+s.Cluster.Name+" uses a setting that this built-in class has gained", operations[0])
+	patch.Operations = append(patch.Operations, operations[1:]...)
+	return []plan.Action{patch}
 }
 
 func (s ClusterSnapshot) passOn() (actions []plan.Action) {

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 func (o *observer) observeTemplates() error {
@@ -78,7 +79,7 @@ func (o *observer) observeRevision() error {
 	switch {
 	case err != nil:
 		return err
-	case stored.Class != nil && (limited || equality.Semantic.DeepEqual(stored.Class.Spec, s.Class.Spec)):
+	case stored.Class != nil && (limited || equality.Semantic.DeepEqual(builtin.WithoutAdditions(stored.Class), builtin.WithoutAdditions(s.Class))):
 		s.Templates = templatesOfRevision(stored, s.Templates)
 		s.Class, s.Revision, s.RevisionIsStored, s.Err = stored.Class, assigned, true, ""
 	case limited && problem != "":

@@ -109,6 +109,9 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	if s.Class == nil {
 		return blockOnClass(s.Cluster), found
 	}
+	if s.ControlPlane == nil && builtin.AwaitsNetwork(s.Cluster) {
+		return plan.Wait(clusterv1.ClusterCreatingReason, "its settings choose the Pod network first"), found
+	}
 	if s.Err != "" {
 		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), found
 	}

@@ -25,11 +25,12 @@ func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings
 	if builtin.ClassOf(c.Cluster) == "" {
 		return "", nil
 	}
-	if changed := c.changedInfrastructure(wanted.Infrastructure); changed != "" {
+	if changed := cmp.Or(c.changedInfrastructure(wanted.Infrastructure), c.changedProxy(wanted.ControlPlane)); changed != "" {
 		return changed, nil
 	}
 	situation := builtin.Situation{IsNew: c.ControlPlane == nil, Port: settings.WithRanges(c.Cluster).APIServerPort, HasOwnFiles: hasOwnFiles(wanted.ControlPlane)}
 	situation.SecretContent = c.files.Content
+	situation.UsersVariables = builtin.UsersVariables(builtin.Extended(c.Class))
 	if record, found := fixed.Of(c.Cluster); found {
 		situation.Port = record.Network.APIServerPort
 	}

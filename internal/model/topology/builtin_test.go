@@ -5,6 +5,8 @@ package topology
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -134,5 +136,89 @@ func TestContentOfFilesStaysText(t *testing.T) {
 		if got != content {
 			t.Errorf("got %q, want %q", got, content)
 		}
+	}
+}
+
+// asReleased removes the additions from the class, and edits it.
+func asReleased(t *testing.T, input Input, variable, patch string) Input {
+	t.Helper()
+	input.Class = input.Class.DeepCopy()
+	input.Class.Spec = builtin.WithoutAdditions(input.Class)
+	if variable != "" {
+		input.Class.Spec.Variables = append(input.Class.Spec.Variables, parsed[clusterv1.ClusterClassVariable](t, variable))
+	}
+	if patch != "" {
+		input.Class.Spec.Patches = append(input.Class.Spec.Patches, parsed[clusterv1.ClusterClassPatch](t, patch))
+	}
+	return input
+}
+
+func TestAdditionsChangeNothingUnused(t *testing.T) {
+	const empty = `files: [], groupFiles: [], sysctls: {}, kernelModules: [], kubeletConfig: {}, etcdFlags: {}, kubeProxy: true, `
+	for _, class := range builtin.Current {
+		const variables = `apiServerFlags: {v: 2}, nodeLabels: {a: b}`
+		present := builtinInput(t, class, empty+variables, "")
+		released := asReleased(t, builtinInput(t, class, variables, ""), "", "")
+		was, _ := Revision{Class: released.Class}.Name()
+		if is, _ := (Revision{Class: present.Class}).Name(); is != was || len(released.Class.Spec.Patches) == len(present.Class.Spec.Patches) {
+			t.Errorf("the revision was %s, and is %s", was, is)
+		}
+		if mistakes := Mistakes(present.Class); len(mistakes) > 0 {
+			t.Errorf("%s has the mistakes %q", class, mistakes)
+		}
+		// Without its additions and with another name, nothing extends the class.
+		released.Class.Name = "released"
+		if objects := mustCompute(t, present); !objects.equal(mustCompute(t, released)) || len(objects.Variables.Lists) > 1 {
+			t.Errorf("%s: the objects differ", class)
+		}
+	}
+}
+
+func TestAdditionsBesideEditsOfTheClass(t *testing.T) {
+	const files, ownFiles = `files: [{path: /a, content: b}]`, `{op: add, path: /spec/template/spec/files, value: [{path: /own}]}`
+	const ownVariable = `{name: files, schema: {openAPIV3Schema: {x-kubernetes-preserve-unknown-fields: true}}}`
+	for _, test := range []struct{ variables, variable, patch, want string }{
+		{files, "", "", `"path":"/a"`},
+		{files, "", commandsFrom("[a]"), `"path":"/a"`},
+		{"etcdQuota: 8Gi", "", patchOf(selectWorkers, ownFiles), `[{"path":"/own"}]`},
+		{files, "", patchOf(selectWorkers, ownFiles), "an edit of the class sets this field too"},
+		{files + ", etcdQuota: 8Gi", ownVariable, "", "null"},
+		{"kubeletConfig: {maxPods: 9}", ownVariable, "", "no such variable"},
+		{"sysctls: {a.b: 1}", "", strings.Replace(commandsFrom("[a]"), "extra", "node-files", 1), "no such variable"},
+	} {
+		input := asReleased(t, builtinInput(t, builtin.Containers, test.variables, ""), test.variable, test.patch)
+		objects, err := compute(t, input)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = textAt(objects.Workers[0].Bootstrap, "spec.template.spec.files")
+		}
+		if !strings.Contains(got, test.want) {
+			t.Errorf("%+v: got %s", test, got)
+		}
+		if own := builtin.UsersVariables(builtin.Extended(input.Class)); slices.Contains(own, "files") != (test.variable != "") {
+			t.Errorf("%+v: the user's variables are %q", test, own)
+		}
+	}
+	later := builtinInput(t, builtin.Hosts, files, "")
+	later.Class.Spec.Patches = append(later.Class.Spec.Patches, parsed[clusterv1.ClusterClassPatch](t, patchOf(selectWorkers, ownFiles)))
+	if _, err := compute(t, later); !errors.Is(err, errEditedClass) {
+		t.Errorf("a later patch replaces the files: %v", err)
+	}
+}
+
+func TestLargestFilesFitTheBudget(t *testing.T) {
+	var files []string
+	for i := range 50 {
+		files = append(files, fmt.Sprintf(`{path: /%d, content: "%s"}`, i, strings.Repeat("a: [b], ", 81)))
+	}
+	input := builtinInput(t, builtin.Hosts, "files: ["+strings.Join(files, ",")+"]", "")
+	groups := &input.Cluster.Spec.Topology.Workers.MachineDeployments
+	for i := range 48 {
+		*groups = append(*groups, parsed[clusterv1.MachineDeploymentTopology](t,
+			fmt.Sprintf(`{name: g%d, class: worker, variables: {overrides: [{name: sysctls, value: {a.b: %[1]d}}]}}`, i)))
+	}
+	mustCompute(t, input)
+	if _, err := compute(t, builtinInput(t, builtin.Hosts, `files: [{path: /a, content: `+strings.Repeat("x", 70000)+`}]`, "")); !errors.Is(err, errTooLarge) {
+		t.Errorf("a large file: %v", err)
 	}
 }

@@ -164,7 +164,7 @@ func (r *round) patchAll() error {
 func (r *round) apply(patch *clusterv1.ClusterClassPatch) error {
 	for _, one := range r.items {
 		r.converted, r.size = one.object.GetAPIVersion() != r.Templates[one.ref].GetAPIVersion(), sizeOf(one.object.Object)
-		if err := cmp.Or(r.addWork(r.size/256, stepsPerOperation), r.applyPatch(patch, one.object, one.of, one.values)); err != nil {
+		if err := cmp.Or(r.addWork(r.size/256, stepsPerOperation), r.applyPatch(r.Class, patch, one.object, one.of, one.values)); err != nil {
 			return err
 		}
 	}

@@ -155,6 +155,7 @@ type builder struct {
 }
 
 func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
+	input.Class = builtin.Extended(input.Class) // also a stored revision, so a new variable waits for no wave
 	b = &builder{
 		Input: input, resolver: newResolver(input.Discovered.AddTo(input.Class), input.Cluster),
 		owner: *plan.OwnerReference(clusterKind, input.Cluster, false), controller: *plan.OwnerReference(clusterKind, input.Cluster, true),

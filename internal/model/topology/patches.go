@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/conversion"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // use is the part of a cluster that a template is for.
@@ -36,6 +37,7 @@ type patcher struct {
 	converted bool
 	warnings  []string
 	secrets   *secrets
+	written   written
 }
 
 func (p *patcher) warn(format string, values ...any) {
@@ -56,12 +58,15 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 		return nil, err
 	}
 	p.converted = result.GetAPIVersion() != template.GetAPIVersion()
-	p.size = sizeOf(result.Object)
+	p.size, p.written = sizeOf(result.Object), written{}
 	for i := range class.Spec.Patches {
 		patch := &class.Spec.Patches[i]
-		if err := p.applyPatch(patch, result, of, values); err != nil {
+		if err := p.applyPatch(class, patch, result, of, values); err != nil {
 			return nil, patchError(class, patch.Name, err)
 		}
+	}
+	if err := p.written.check(class, result); err != nil {
+		return nil, err
 	}
 	return afterPatches(class, result, template.GetAPIVersion())
 }
@@ -98,8 +103,10 @@ func afterPatches(class *clusterv1.ClusterClass, template *unstructured.Unstruct
 	return result, err
 }
 
-func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use, values map[string]any) error {
-	decided := false
+func (p *patcher) applyPatch(class *clusterv1.ClusterClass, patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use,
+	values map[string]any,
+) error {
+	decided, apply := false, p.applyOperation
 	for i := range patch.Definitions {
 		definition := &patch.Definitions[i]
 		if !selects(definition.Selector, template, of) {
@@ -112,9 +119,12 @@ func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstr
 				return err
 			}
 			decided = true
+			if p.written != nil && builtin.IsAddedPatch(class, *patch) {
+				apply = p.applyAdded
+			}
 		}
 		for _, operation := range definition.JSONPatches {
-			if err := p.applyOperation(operation, template, values); err != nil {
+			if err := apply(operation, template, values); err != nil {
 				return fmt.Errorf("%s %s of %s %s: %w", operation.Op, operation.Path, template.GetKind(), template.GetName(), err)
 			}
 		}

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // Annotations of the controllers.
@@ -75,8 +76,9 @@ func (r Revision) content() (revisionContent, error) {
 	return content, nil
 }
 
-// Name returns the name of the revision, which depends on its content only.
+// Name returns the name of the revision, which depends on its content only. The additions of a built-in class make no new revision.
 func (r Revision) Name() (string, error) {
+	r.Class = &clusterv1.ClusterClass{ObjectMeta: r.Class.ObjectMeta, Spec: builtin.WithoutAdditions(r.Class)}
 	content, err := r.content()
 	if err != nil {
 		return "", err

@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
@@ -203,6 +204,7 @@ func (e *editor) editTopology(ctx context.Context, c client.Reader, before *clus
 		e.notes = append(e.notes, "The cluster waits for a change of its class, which this plan does not include.")
 	}
 	if len(e.Values) > 0 {
+		class = builtin.Extended(class)
 		if described.Variables, err = creation.SetVariables(class, described.Variables, creation.WithDefaults(class, described.Variables, e.Values)); err != nil {
 			return err
 		}

@@ -3,11 +3,13 @@
 package admission
 
 import (
+	"encoding/json"
 	"fmt"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
 // valuesOf returns an expression for the variables of a topology with all overrides.
@@ -41,6 +43,16 @@ func childrenOf(level string) string {
 		type(c.v) == list && has(c.s.items) && !c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false) ? c.v.map(i, {"n": dyn(c.n + "[]"), "v": dyn(i), "s": dyn(c.s.items)}) : []).flatten()`
 }
 
+// addedVariables returns an expression for the variables that a built-in class gets from the controllers when a Cluster uses one.
+func addedVariables() string {
+	byClass := map[string][]string{}
+	for _, class := range builtin.Current {
+		byClass[class] = builtin.AddedVariables(class)
+	}
+	text, _ := json.Marshal(byClass) // it has only strings
+	return string(text) + `[?string(params.metadata.name)].orValue([])`
+}
+
 // valueVariables define the lists unknown, missing and invalid.
 func valueVariables() []admissionv1.Variable {
 	return []admissionv1.Variable{
@@ -53,7 +65,7 @@ func valueVariables() []admissionv1.Variable {
 			!(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))`),
 		// The controller checks the variables of extensions.
 		variable("unknown", `dyn(params.spec).?patches.orValue([]).exists(p, p.?external.?discoverVariablesExtension.hasValue()) ? [] :
-			variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))`),
+			variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name) && !(v.name in `+addedVariables()+`))`),
 		variable("missing", `variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default) && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) &&
 			(variables.joins || variables.before.?variables.orValue([]).exists(v, v.name == d.name))).map(d, d.name)`),
 		variable("level1", `variables.changed.map(v, variables.defined.filter(d, d.name == v.name).map(d, {"n": dyn(v.name), "v": dyn(v.value), "s": dyn(d.schema.openAPIV3Schema)})).flatten()`),

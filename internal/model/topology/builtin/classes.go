@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package builtin has the ClusterClasses that the controllers create when a Cluster names one. A released version never changes.
+// Package builtin has the ClusterClasses that the controllers create when a Cluster names one. A released version only gains additions.
 package builtin
 
 import (
@@ -85,7 +85,7 @@ func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
 		"machineLabel": machineLabel.String(), "components": []string{"apiServer", "controllerManager", "scheduler"},
 		"controlPlaneFolder": ControlPlaneFolder, "patchesFolder": PatchesFolder, "kubeletPatchFile": KubeletPatchFile,
 		"markerFile": nodefiles.Marker, "sysctlFile": SysctlFile, "modulesFile": ModulesFile, "needsEncoding": needsEncoding.String(),
-		"engineSocket": engineSocket.String(), "socketInNodes": SocketInNodes,
+		"engineSocket": engineSocket.String(), "socketInNodes": SocketInNodes, "proxyAnnotationValue": ProxyAnnotationValue,
 	}))
 	for document := range strings.SplitSeq(text.String(), "\n---\n") {
 		object := &unstructured.Unstructured{}

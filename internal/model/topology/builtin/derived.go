@@ -62,6 +62,11 @@ func MachineMetadata(cluster *clusterv1.Cluster, values map[string]any) clusterv
 	return clusterv1.ObjectMeta{Labels: labels}
 }
 
+// YieldsToConfig reports whether a name is that of a flag which the class for containers drops if kubeletConfig has its field.
+func YieldsToConfig(name any) bool {
+	return name == "eviction-hard" || name == "image-gc-high-threshold"
+}
+
 // RepairLimit returns the number of unhealthy control planes up to which they are repaired: as many as etcd tolerates.
 func RepairLimit(replicas int32) int32 { return max((replicas-1)/2, 1) }
 

@@ -37,6 +37,8 @@ type Situation struct {
 	Port int32
 	// HasOwnFiles is true if a user has added files, commands or volumes to the class or the control plane.
 	HasOwnFiles bool
+	// UsersVariables are not checked, because a user has defined them in the class.
+	UsersVariables []string
 	// SecretContent returns the value of a key of a Secret that a file names; nil if it is unknown. The function may be nil too.
 	// No part of the value may appear in a Problem.
 	SecretContent func(name, key string) []byte
@@ -52,12 +54,14 @@ func Problems(cluster *clusterv1.Cluster, situation Situation) []Problem {
 	c := &checker{Situation: situation, class: Latest(name), isCurrent: IsCurrent(cluster), version: topology.Version, values: general}
 	c.checkEndpoint(ptr.Deref(topology.ControlPlane.Replicas, 1), cluster.Spec.ControlPlaneEndpoint.Host)
 	c.enter("the control plane", general, topology.ControlPlane.Variables.Overrides, "endpoint", "endpointPort", "endpointType", "site", "nodeTaints")
+	c.checkAdded(cluster, true)
 	c.checkControlPlane()
 	c.checkNodes()
 	for _, group := range topology.Workers.MachineDeployments {
 		c.version = cmp.Or(group.Version, topology.Version)
 		c.enter("MachineDeployment "+group.Name, general, group.Variables.Overrides,
 			"endpoint", "endpointPort", "endpointType", "site", "certNames", "apiServerFlags", "controllerManagerFlags", "schedulerFlags")
+		c.checkAdded(cluster, false)
 		c.checkNodes()
 		c.checkWorkers()
 	}
@@ -77,6 +81,10 @@ type checker struct {
 func (c *checker) enter(part string, general map[string]any, overrides []clusterv1.ClusterVariable, ignored ...string) {
 	c.part, c.values, c.overrides = part, maps.Clone(general), valuesOf(overrides)
 	maps.Copy(c.values, c.overrides)
+	for _, name := range c.UsersVariables {
+		delete(c.values, name)
+		delete(c.overrides, name)
+	}
 	for _, name := range ignored {
 		if _, given := c.overrides[name]; given {
 			c.add(true, name, "an override has no effect there: move it to spec.topology.variables")

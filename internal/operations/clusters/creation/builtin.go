@@ -43,6 +43,7 @@ func (r builtinReader) Get(ctx context.Context, key client.ObjectKey, into clien
 		}
 	}
 	if class, isClass := into.(*clusterv1.ClusterClass); isClass && err == nil {
+		*class = *builtin.Extended(class).DeepCopy()
 		builtin.AllowName(class)
 	}
 	return err

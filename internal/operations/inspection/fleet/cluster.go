@@ -23,6 +23,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd/snapshots"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clusters/creation"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
@@ -128,7 +129,7 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 		c.Version = tree.ControlPlane.DesiredVersion()
 	}
 	if class := typed[clusterv1.ClusterClass](stored); class != nil {
-		c.Fields = creation.Fields(class, tree.Cluster.Spec.Topology.Variables)
+		c.Fields = creation.Fields(builtin.Extended(class), tree.Cluster.Spec.Topology.Variables)
 	}
 	saved, _ := snapshots.RecordOf(tree.Cluster)
 	c.LastSnapshot, c.Paused = saved.Saved.Time, ptr.Deref(tree.Cluster.Spec.Paused, false)

@@ -56,13 +56,17 @@ func (a Advisor) forAbsentAddon(name string, absence addons.Absence) (steps []Su
 		steps = a.reinstallAddon("install it again", addons.CoreDNS)
 	}
 	const onPurpose = "if you have replaced it on purpose, "
+	annotate := "give the control plane the annotation "
+	if cluster.Spec.Topology.IsDefined() { // the variable kubeProxy is only for new clusters
+		annotate = "give spec.topology.controlPlane.metadata of the Cluster the annotation "
+	}
 	switch name {
 	case addons.Network:
 		steps = append(steps, advice(onPurpose+"remove the label cni from the Cluster"))
 	case addons.KubeProxy:
-		steps = append(steps, advice(onPurpose+"give the control plane the annotation "+controlplanev1.SkipKubeProxyAnnotation))
+		steps = append(steps, advice(onPurpose+annotate+controlplanev1.SkipKubeProxyAnnotation))
 	case addons.CoreDNS, addons.DNSService:
-		steps = append(steps, advice(onPurpose+"give the control plane the annotation "+controlplanev1.SkipCoreDNSAnnotation))
+		steps = append(steps, advice(onPurpose+annotate+controlplanev1.SkipCoreDNSAnnotation))
 	}
 	return steps
 }

@@ -13,6 +13,9 @@ import (
 // meaning is content, with the public key in place of a Secret's private SSH key. OpenSSH's format has random bytes, so each
 // slipway host add stores another text for the same key.
 func meaning(o *object) map[string]any {
+	if is(o, classKind) {
+		return withoutAdditions(o)
+	}
 	if !is(o, secretKind) || o.Object["type"] != string(corev1.SecretTypeSSHAuth) {
 		return content(o)
 	}
