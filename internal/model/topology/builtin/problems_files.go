@@ -41,7 +41,8 @@ var reserved = []struct{ paths, problem string }{
 	{"/etc/kubernetes /etc/kubeadm.yml /etc/kubeadm.sh /var/lib/etcd",
 		"belongs to kubeadm: put files for the control plane into " + ControlPlaneFolder + "/, and use kubeletConfig or etcdFlags for settings"},
 	{"/var/lib/kubelet /etc/default/kubelet /etc/sysconfig/kubelet /etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d " +
-		"/etc/systemd/logind.conf.d/99-kubelet.conf /var/log/pods /var/log/containers", "belongs to the kubelet: use the variable kubeletConfig or kubeletFlags"},
+		"/etc/systemd/logind.conf.d/99-kubelet.conf /var/log/pods /var/log/containers",
+		"belongs to the kubelet: use the variable kubeletConfig or kubeletFlags"},
 	{"/etc/containerd/config.toml /etc/systemd/system/containerd.service /etc/crictl.yaml /var/lib/containerd",
 		"belongs to containerd: put its settings into /etc/containerd/conf.d/NAME.toml"},
 	{"/opt/cni/bin /var/lib/cni /var/lib/kube-proxy /var/lib/cloud /kind", "belongs to the programs of the node: choose another path"},

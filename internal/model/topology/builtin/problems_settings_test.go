@@ -77,7 +77,8 @@ func TestProblemsOfAddedVariables(t *testing.T) {
 		{Memory, "", `etcdQuota: 8Gi`, "no effect there"},
 	} {
 		cluster, group := &clusterv1.Cluster{}, clusterv1.MachineDeploymentTopology{Name: "a"}
-		cluster.Spec.Topology = clusterv1.Topology{ClassRef: clusterv1.ClusterClassRef{Name: c.class}, Version: "v1.37.3", Variables: variablesOf(t, c.variables)}
+		cluster.Spec.Topology = clusterv1.Topology{ClassRef: clusterv1.ClusterClassRef{Name: c.class}, Version: "v1.37.3"}
+		cluster.Spec.Topology.Variables = variablesOf(t, c.variables)
 		group.Variables.Overrides = variablesOf(t, c.overrides)
 		cluster.Spec.Topology.Workers.MachineDeployments = []clusterv1.MachineDeploymentTopology{group}
 		problems := Problems(cluster, Situation{IsNew: true})
