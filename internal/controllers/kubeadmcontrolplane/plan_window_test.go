@@ -59,3 +59,16 @@ func TestMaximumAge(t *testing.T) {
 		}
 	}
 }
+
+// kubeadm would fail without the folder, which the files of the waiting upgrade fill.
+func TestRepairBetweenWindowsKeepsTheRunningPatches(t *testing.T) {
+	s := plantest.Load[Snapshot](t, "three_converged")
+	s.Gate, s.RunningTemplate = windows.Gate{Closed: true}, &s.Template
+	s.ControlPlane.Spec.Version = "v1.99.0"
+	wanted := &s.ControlPlane.Spec.KubeadmConfigSpec
+	wanted.InitConfiguration.Patches.Directory, wanted.JoinConfiguration.Patches.Directory = "/patches", "/patches"
+	s.Objects[runningMachine(s).Name].Config.Spec.JoinConfiguration.ControlPlane = nil // it has initialized the cluster
+	if got := newState(s).asRunning().ControlPlane.Spec.KubeadmConfigSpec.JoinConfiguration.Patches; got.Directory != "" {
+		t.Errorf("the new Machine gets the patches in %s", got.Directory)
+	}
+}

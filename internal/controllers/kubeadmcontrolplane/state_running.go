@@ -51,6 +51,9 @@ func (s *state) asRunning() *state {
 	config.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
 	if !joinsAsControlPlane(objects.Config) {
 		config.JoinConfiguration = wanted.JoinConfiguration
+		if wanted.JoinConfiguration.Patches == wanted.InitConfiguration.Patches { // the folder belongs to the files, which are the running ones
+			config.JoinConfiguration.Patches = config.InitConfiguration.Patches
+		}
 	}
 	controlPlane.Spec.Version, controlPlane.Spec.KubeadmConfigSpec = model.Spec.Version, config
 	controlPlane.Spec.MachineTemplate.Spec.InfrastructureRef = objects.Infrastructure.template()
