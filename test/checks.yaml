@@ -209,6 +209,10 @@ shards:
 - name: pivot
   prepare: make images from-images
   e2e: [TestPivot]
+- name: pivot-class
+  required: true
+  prepare: make images
+  e2e: [TestPivotIntoClass]
 - name: pivot-hosts
   required: true
   prepare: make images from-images

@@ -96,7 +96,8 @@ func (b *benchmark) measureCreationOnHosts(ctx context.Context, network *testhos
 		return nil, err
 	}
 	checked := time.Since(start)
-	times, err := b.measureCreation(ctx, start, b.completedHostPhases, "--provider", "hosts", "--endpoint", network.VirtualIP())
+	times, err := b.measureCreation(ctx, start, b.completedHostPhases, "create", "cluster", clusterName, "--kubernetes-version", b.version,
+		"--worker-machine-count", fmt.Sprint(b.workers), "--provider", "hosts", "--endpoint", network.VirtualIP())
 	if err != nil {
 		// The deletion needs the hosts.
 		return nil, errors.Join(err, b.deleteCluster(context.WithoutCancel(ctx)))

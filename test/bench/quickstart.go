@@ -3,8 +3,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -12,11 +15,14 @@ import (
 	dockerclient "github.com/moby/moby/client"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -51,7 +57,14 @@ func (b *benchmark) measureQuickstart(ctx context.Context) (string, error) {
 			return nil, err
 		}
 		return runBaseline(ctx, func(string) error { return nil }, "test/bench/baseline.sh", containers.NodeImage(b.version), fmt.Sprint(b.workers), setup)
-	}, func() (phaseTimes, error) { return b.measureCreation(ctx, time.Now(), b.completedPhases) })
+	}, func() (phaseTimes, error) {
+		file, err := b.writeQuickstartFile()
+		if err != nil {
+			return nil, err
+		}
+		defer os.Remove(file)
+		return b.measureCreation(ctx, time.Now(), b.completedPhases, "apply", "-f", file, "--yes")
+	})
 	if err != nil {
 		return "", err
 	}
@@ -66,11 +79,27 @@ func (b *benchmark) measureQuickstart(ctx context.Context) (string, error) {
 	return b.quickstartTables(tables, state, images), nil
 }
 
+// writeQuickstartFile writes the cluster of make quickstart with the name, the version and the size of the benchmark.
+func (b *benchmark) writeQuickstartFile() (string, error) {
+	text, err := os.ReadFile("examples/quickstart.yaml")
+	cluster := &clusterv1.Cluster{}
+	if err := cmp.Or(err, yaml.UnmarshalStrict(text, cluster)); err != nil {
+		return "", err
+	}
+	cluster.Name, cluster.Spec.Topology.Version = clusterName, b.version
+	cluster.Spec.Topology.Workers.MachineDeployments[0].Replicas = new(int32(b.workers))
+	file, err := os.CreateTemp("", "slipway-bench-*.json")
+	if err != nil {
+		return "", err
+	}
+	return file.Name(), cmp.Or(json.NewEncoder(file).Encode(plan.Intent(clustertree.ClusterKind, cluster)), file.Close())
+}
+
 // phaseReader returns the completed phases from the objects of the management cluster.
 type phaseReader func(ctx context.Context, management client.Client) ([]string, error)
 
-// measureCreation creates a cluster with Slipway and deletes it.
-func (b *benchmark) measureCreation(ctx context.Context, start time.Time, completedPhases phaseReader, flags ...string) (phaseTimes, error) {
+// measureCreation creates a cluster with a command of Slipway, and deletes it.
+func (b *benchmark) measureCreation(ctx context.Context, start time.Time, completedPhases phaseReader, command ...string) (phaseTimes, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	management, err := newCachedClient(ctx, b.kubeconfig())
@@ -79,8 +108,7 @@ func (b *benchmark) measureCreation(ctx context.Context, start time.Time, comple
 	}
 	created := make(chan error, 1)
 	go func() {
-		_, err := b.slipway(ctx, append([]string{"create", "cluster", clusterName, "--kubernetes-version", b.version,
-			"--worker-machine-count", fmt.Sprint(b.workers), "--wait=10m"}, flags...)...)
+		_, err := b.slipway(ctx, append(command, "--wait=10m")...)
 		created <- err
 	}()
 	times := phaseTimes{}

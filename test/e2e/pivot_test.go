@@ -20,18 +20,20 @@ import (
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-// pivotTest has the management cluster of slipway up, and its cluster home with three control planes, which manages itself as own.
+// pivotTest has the management cluster of slipway up, and its cluster home, which manages itself as own.
 type pivotTest struct {
 	t          *testing.T
 	first, own *managementCluster
 	home       *workloadCluster
-	workers    int
 	random     *rand.Rand
+
+	controlPlanes, workers int
 }
 
-func newPivotTest(t *testing.T, first *managementCluster, name string, workers int) *pivotTest {
+func newPivotTest(t *testing.T, first *managementCluster, name string, controlPlanes, workers int) *pivotTest {
 	t.Helper()
-	p := &pivotTest{t: t, first: first, home: first.waitForCluster(keyOf(name), 3, workers), workers: workers, random: seededRandom(t)}
+	p := &pivotTest{t: t, first: first, controlPlanes: controlPlanes, workers: workers, random: seededRandom(t)}
+	p.home = first.waitForCluster(keyOf(name), controlPlanes, workers)
 	p.own = newManagementCluster(t)
 	p.own.hosts = first.hosts
 	t.Cleanup(func() {
@@ -125,7 +127,7 @@ func (p *pivotTest) pivot() {
 
 func (p *pivotTest) awaitWhole() {
 	p.t.Helper()
-	p.home = p.own.waitForCluster(p.home.key, 3, p.workers)
+	p.home = p.own.waitForCluster(p.home.key, p.controlPlanes, p.workers)
 	p.own.waitForControllers()
 }
 
@@ -204,7 +206,7 @@ func TestPivot(t *testing.T) {
 	first := startManagementCluster(t)
 	first.mustSlipway("create", "cluster", "home", "--kubernetes-version", talkFrom, "--wait=9m",
 		"--control-plane-machine-count", "3", "--worker-machine-count", "0")
-	p := newPivotTest(t, first, "home", 0)
+	p := newPivotTest(t, first, "home", 3, 0)
 	first.mustSlipway(p.arguments("--dry-run")...)
 	first.expectRefusal(first.slipway(p.arguments()...), "3 machines of the control plane must be replaced", "--rollout")
 	p.killAfter("Replacing", 20*time.Second)

@@ -49,7 +49,7 @@ func newHostsPivot(t *testing.T, kubernetesVersion string, workers int) hostsPiv
 		file.replace(next, fmt.Sprintf("    workers:\n      machineDeployments: [{class: worker, name: general, replicas: %d}]\n%s", workers, next))
 	}
 	file.apply("--wait=9m")
-	p := newPivotTest(t, pool.managementCluster, "prod", workers)
+	p := newPivotTest(t, pool.managementCluster, "prod", 3, workers)
 	file.management = p.own
 	return hostsPivot{pivotTest: p, pool: pool, file: file, shop: startShop(t, p.home), spare: hosts[len(hosts)-1]}
 }
