@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 )
 
 const rootOwner = "root:root"
@@ -69,6 +70,9 @@ func userFiles(in Input) ([]file, error) {
 		encoding, content, err := encodedContent(spec.Encoding, content)
 		if err != nil {
 			return nil, fmt.Errorf("%s.encoding: %w (the content is that of %s)", field, err, source)
+		}
+		if encoding == "" && usesJinja(content) && nodefiles.Marked(in.Spec.Files) { // a class cannot encode what comes from a Secret
+			encoding, content = bootstrapv1.Base64, base64.StdEncoding.EncodeToString([]byte(content))
 		}
 		files = append(files, file{
 			path: spec.Path, owner: spec.Owner, permissions: spec.Permissions, encoding: encoding, content: content,
