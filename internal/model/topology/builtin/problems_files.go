@@ -51,6 +51,9 @@ var reserved = []struct{ paths, problem string }{
 // openFolders are for users' files, although they lie in or beside what is reserved.
 var openFolders = []string{ControlPlaneFolder, "/var/lib/kubelet/seccomp", "/etc/containerd/conf.d"}
 
+// noTrialFile is the one path of Slipway that users write: it is the only way past a wrong refusal of the trial of an update in place.
+const noTrialFile = "/etc/slipway/no-trial"
+
 func isBelow(name, folder string) bool { return strings.HasPrefix(name, folder+"/") }
 
 // pathProblem continues a sentence that begins with the path; empty for a path that a user's file may have.
@@ -59,8 +62,8 @@ func pathProblem(name string) string {
 	switch {
 	case !pathPattern.MatchString(name) || len(name) > 512 || path.Clean(name) != name:
 		return "is not a plain path of a file: begin with /, leave out .. and //, and use only letters, digits and - _ . @ + : = , ~"
-	case strings.Contains(name, "slipway"):
-		return "is reserved, like all paths with slipway in them: choose another name"
+	case strings.Contains(name, "slipway") && name != noTrialFile:
+		return "is reserved, because it has slipway in it: choose another name"
 	case nodeProgram.MatchString(name):
 		return "would replace a program of the node: choose another name"
 	case slices.Contains(openFolders, name):

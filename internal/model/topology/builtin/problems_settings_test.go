@@ -15,11 +15,13 @@ func TestPathsOfFiles(t *testing.T) {
 		"": {
 			"/etc/motd", ControlPlaneFolder + "/a/b.yaml", "/etc/containerd/conf.d/gpu.toml", "/etc/containerd/runsc.toml", "/usr/local/bin/runsc", "/runner",
 			"/var/lib/kubelet/seccomp/a.json", "/etc/systemd/system/containerd.service.d/limits.conf", "/etc/kubernetes-a", "/etc/modprobe.d/a.conf",
+			"/etc/slipway/no-trial",
 		},
 		"plain path":    {"/", "etc/a", "/etc/a/", "/etc//a", ControlPlaneFolder + "/../admin.conf", "/a\nb", "/{{ v1.region }}", "/a b"},
 		"begin with /":  {"", strings.Repeat("/a", 257)},
 		"is a folder":   {"/etc", "/var/lib", "/etc/containerd", ControlPlaneFolder, "/etc/containerd/conf.d"},
 		"slipway":       {SysctlFile, ModulesFile, KubeletPatchFile, "/opt/slipway-host/a", "/etc/containerd/conf.d/slipway.toml"},
+		"is reserved":   {"/etc/slipway", "/etc/slipway/no-trial/a", "/etc/slipway/no-trial.a", "/etc/kubernetes/slipway-cluster-files"},
 		"to kubeadm":    {"/etc/kubernetes/manifests/a.yaml", "/etc/kubernetes/pki/ca.crt", ControlPlaneFolder + "-a/b", "/var/lib/etcd/a"},
 		"the kubelet":   {"/var/lib/kubelet/config.yaml", "/etc/default/kubelet"},
 		"to containerd": {"/etc/containerd/config.toml"},
