@@ -206,6 +206,24 @@ func TestAdditionsBesideEditsOfTheClass(t *testing.T) {
 	}
 }
 
+func TestRestrictedClassGainsNothing(t *testing.T) {
+	for edit, gains := range map[string]bool{"default": true, "limit": false, "removal": false} {
+		input := asReleased(t, builtinInput(t, builtin.Hosts, "kubeletConfig: {maxPods: 9}", ""), "", "")
+		at := slices.IndexFunc(input.Class.Spec.Variables, func(v clusterv1.ClusterClassVariable) bool { return v.Name == "kubeletFlags" })
+		switch edit {
+		case "default":
+			input.Class.Spec.Variables[at].Schema.OpenAPIV3Schema.Default = &clusterv1.JSON{Raw: []byte(`{"v":"2"}`)}
+		case "limit":
+			input.Class.Spec.Variables[at].Schema.OpenAPIV3Schema.MaxProperties = new(int64(0))
+		case "removal":
+			input.Class.Spec.Variables = slices.Delete(input.Class.Spec.Variables, at, at+1)
+		}
+		if _, err := compute(t, input); (err == nil) != gains || !gains && !strings.Contains(fmt.Sprint(err), "no such variable") {
+			t.Errorf("after a %s: %v", edit, err)
+		}
+	}
+}
+
 func TestLargestFilesFitTheBudget(t *testing.T) {
 	var files []string
 	for i := range 50 {

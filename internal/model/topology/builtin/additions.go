@@ -34,6 +34,8 @@ type additions struct {
 	// reads has the added variables that each patch reads.
 	reads  map[string][]string
 	public []string
+	// kubeletFlags is the released schema of that variable.
+	kubeletFlags clusterv1.JSONSchemaProps
 }
 
 var fieldInTemplate = regexp.MustCompile(`\.\w+`)
@@ -43,11 +45,13 @@ var additionsByClass = sync.OnceValue(func() map[string]additions {
 	for _, name := range Current {
 		objects, class := Objects("", name), &clusterv1.ClusterClass{}
 		utilruntime.Must(runtime.DefaultUnstructuredConverter.FromUnstructured(objects[len(objects)-1].Object, class))
+		kubeletFlags := variableNamed(class, "kubeletFlags").Schema.OpenAPIV3Schema // before DeleteFunc changes the list
 		a := additions{
 			variables: slices.DeleteFunc(class.Spec.Variables, func(v clusterv1.ClusterClassVariable) bool { return slices.Contains(firstVariables, v.Name) }),
 			patches:   slices.DeleteFunc(class.Spec.Patches, func(p clusterv1.ClusterClassPatch) bool { return slices.Contains(firstPatches, p.Name) }),
 			reads:     map[string][]string{},
 		}
+		a.kubeletFlags = kubeletFlags
 		for _, variable := range a.variables {
 			if disclosure.IsPublic(class, variable.Name) {
 				a.public = append(a.public, variable.Name)
@@ -85,6 +89,18 @@ func (a additions) hasVariable(variable clusterv1.ClusterClassVariable) bool {
 	})
 }
 
+// isRestricted reports whether the owner of a class has removed or limited kubeletFlags. The additions that need no permission reach as far
+// as that variable does, so they would give back what the owner has taken from the editors of Clusters.
+func (a additions) isRestricted(class *clusterv1.ClusterClass) bool {
+	own := variableNamed(class, "kubeletFlags")
+	if own == nil {
+		return true
+	}
+	schema := own.Schema.OpenAPIV3Schema
+	schema.Description, schema.Example, schema.Default = a.kubeletFlags.Description, nil, nil
+	return !equality.Semantic.DeepEqual(schema, a.kubeletFlags)
+}
+
 // UsersVariables returns the variables of an extended class that have the name of an addition, and a meaning of their user's choice.
 func UsersVariables(class *clusterv1.ClusterClass) (names []string) {
 	a := additionsByClass()[class.Name]
@@ -99,7 +115,7 @@ func UsersVariables(class *clusterv1.ClusterClass) (names []string) {
 }
 
 // Extended returns a class with the additions that it lacks at the ends of its lists; the class itself if it lacks none. A name that its user has
-// taken stays theirs, and the additions that depend on that name are left out. The caller must not change the result.
+// taken stays theirs, and the additions that depend on that name are left out. A restricted class gains nothing. The caller must not change the result.
 func Extended(class *clusterv1.ClusterClass) *clusterv1.ClusterClass {
 	if class == nil {
 		return nil
@@ -107,7 +123,7 @@ func Extended(class *clusterv1.ClusterClass) *clusterv1.ClusterClass {
 	a := additionsByClass()[class.Name]
 	lacksVariable := func(variable clusterv1.ClusterClassVariable) bool { return variableNamed(class, variable.Name) == nil }
 	lacksPatch := func(patch clusterv1.ClusterClassPatch) bool { return patchNamed(class, patch.Name) == nil }
-	if !slices.ContainsFunc(a.variables, lacksVariable) && !slices.ContainsFunc(a.patches, lacksPatch) {
+	if !slices.ContainsFunc(a.variables, lacksVariable) && !slices.ContainsFunc(a.patches, lacksPatch) || a.isRestricted(class) {
 		return class
 	}
 	extended, barred := class.DeepCopy(), a.barredVariables(class)
@@ -153,6 +169,9 @@ func (a additions) barredVariables(class *clusterv1.ClusterClass) map[string]boo
 // WithoutAdditions returns the spec of a class without the unchanged additions at the ends of its lists, which Extended restores.
 func WithoutAdditions(class *clusterv1.ClusterClass) clusterv1.ClusterClassSpec {
 	spec, a := class.Spec, additionsByClass()[class.Name]
+	if a.isRestricted(class) {
+		return spec
+	}
 	for len(spec.Variables) > 0 && a.hasVariable(spec.Variables[len(spec.Variables)-1]) {
 		spec.Variables = spec.Variables[:len(spec.Variables)-1]
 	}
