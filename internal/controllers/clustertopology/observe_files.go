@@ -24,7 +24,7 @@ func (o *observer) observeFiles() (err error) {
 	if s.ControlPlane != nil {
 		_, hasStore = s.ControlPlane.GetLabels()[filecopies.StoreLabel]
 	}
-	if len(keys) == 0 && !hasStore {
+	if len(keys) == 0 && !hasStore || len(keys) > 0 && !builtin.WritesFiles(builtin.Extended(s.Class)) {
 		return nil
 	}
 	s.Files = &filecopies.Observed{Sources: map[string]filecopies.Source{}, FreshSalt: []byte(rand.Text())}

@@ -66,7 +66,7 @@ func TestVariablesOfBuiltinClasses(t *testing.T) {
 	}{
 		{`files: [{path: /b, secret: {name: s, key: k}}, {path: /a, content: "", permissions: "755"}]`, "", map[string]string{
 			kubeadm + "files": `[{"owner":"root:root","path":"/a","permissions":"755"},` +
-				`{"contentFrom":{"secret":{"key":"k","name":"s"}},"owner":"root:root","path":"/b","permissions":"0600"},` + marker + "]",
+				`{"contentFrom":{"secret":{"key":"unknown","name":"one-file-copies"}},"owner":"root:root","path":"/b","permissions":"0600"},` + marker + "]",
 			components + "apiServer.extraVolumes": "null", components + "scheduler": "null",
 		}},
 		{`files: [{path: /a, content: x}, {path: /b, content: x}]`, `groupFiles: [{path: /b, content: z}]`, map[string]string{
@@ -183,6 +183,8 @@ func TestAdditionsBesideEditsOfTheClass(t *testing.T) {
 		{"etcdQuota: 8Gi", "", patchOf(selectWorkers, ownFiles), `[{"path":"/own"}]`},
 		{files, "", patchOf(selectWorkers, ownFiles), "an edit of the class sets this field too"},
 		{files + ", etcdQuota: 8Gi", ownVariable, "", "null"},
+		{`files: [{secret: {name: s, key: k}}]`, ownVariable, patchOf(selectWorkers,
+			`{op: add, path: /spec/template/spec/files, valueFrom: {template: '[{"path": "/{{ (index .files 0).secret.name }}"}]'}}`), `[{"path":"/s"}]`},
 		{"kubeletConfig: {maxPods: 9}", ownVariable, "", "no such variable"},
 		{"sysctls: {a.b: 1}", "", strings.Replace(commandsFrom("[a]"), "extra", "node-files", 1), "no such variable"},
 	} {

@@ -197,7 +197,9 @@ func (b *builder) template(ref clusterv1.ClusterClassTemplateReference, of use, 
 	if template == nil {
 		return nil, &MissingTemplateError{Ref: ref, Namespace: b.Class.Namespace, Class: b.Class.Name}
 	}
-	values = filecopies.Redirect(b.Cluster, values, b.FileEntries)
+	if builtin.WritesFiles(b.Class) {
+		values = filecopies.Redirect(b.Cluster, values, b.FileEntries)
+	}
 	if HasExternalPatches(b.Class) {
 		return &contract.Object{Unstructured: b.externallyPatched(ref, of, values), Contract: template.Contract}, nil
 	}

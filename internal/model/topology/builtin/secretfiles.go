@@ -11,6 +11,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
+// WritesFiles reports whether an extended class has the patch that makes files of the variables. Without it, a variable named files is the
+// user's own, and the Secrets in its value are not Slipway's concern.
+func WritesFiles(class *clusterv1.ClusterClass) bool { return patchNamed(class, "node-files") != nil }
+
 // SecretKeys returns the keys from which the machines of a Cluster get files, in order and each once.
 func SecretKeys(cluster *clusterv1.Cluster) (keys []SecretKey) {
 	if !IsCurrent(cluster) {
