@@ -51,11 +51,12 @@ const foreignText = "system/foreign"
 // leaves are packages of providers without dependencies on the engine and API objects.
 var leaves = map[string][]string{
 	"providers/docker/containers": {"system/...", "model/templates", "providers/docker/policy"},
-	"providers/cloudconfig":       {"system/shell", "model/bootstrap/ignition"},
+	"providers/cloudconfig":       {"system/shell", "model/bootstrap/ignition", "nodeagent/protocol"},
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
 	"providers/docker/operations": {
 		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy", "model/safety/nodefiles",
+		"providers/access",
 	},
 	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "model/credentials/personal", "providers/cloudconfig"},
 }

@@ -3,7 +3,7 @@
 // Package kernel gives effect to the sysctls and modules of a cluster, and undoes that (docs/adr/0129-settings-on-the-node.md).
 //
 // systemd applies the two files at each boot. So a change has three steps, and survives a kill or a reboot between any two of them: Apply
-// records the kernel's state before a file can change it, the caller writes the files, and Settle forgets only what no file has any more.
+// records the kernel's state before a file can change it, the caller writes the files, and Settle forgets a setting only after its file has lost it.
 package kernel
 
 import (
@@ -83,7 +83,8 @@ func Apply(n *node.Node, wanted protocol.Kernel) (refusal error) {
 	var usable []sysctl
 	for _, s := range parseSysctls(wanted[protocol.SysctlFile]) {
 		err := s.check(n)
-		if refusal = cmp.Or(refusal, err); err == nil {
+		refusal = cmp.Or(refusal, err)
+		if err == nil {
 			usable = append(usable, s)
 			r.noteSysctl(n, s) // all before the first write, which may change others
 		}
@@ -112,7 +113,8 @@ func tolerate(err error) {
 // lines returns the entries of a file, as systemd reads them.
 func lines(text string) (entries []string) {
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' && line[0] != ';' {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' && line[0] != ';' {
 			entries = append(entries, line)
 		}
 	}

@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// testHost has modules whose names say how they behave. ip_vs brings a sysctl.
+// testHost has modules whose names describe their behavior. ip_vs brings a sysctl.
 type testHost struct {
 	node.Linux
 	t    *testing.T

@@ -23,7 +23,8 @@ var otherSeparators = strings.NewReplacer(".", "/", "/", ".")
 func parseSysctls(text string) (all []sysctl) {
 	for _, line := range lines(text) {
 		name, value, _ := strings.Cut(line, "=")
-		if name = strings.TrimSpace(name); strings.Contains(strings.Split(name, ".")[0], "/") {
+		name = strings.TrimSpace(name)
+		if strings.Contains(strings.Split(name, ".")[0], "/") {
 			name = otherSeparators.Replace(name)
 		}
 		all = append(all, sysctl{name, strings.TrimSpace(value)})

@@ -40,7 +40,7 @@ var (
 )
 
 // WithQuickStaticPods returns a copy of the steps in which kubeadm patches the Pods of a control plane to be ready sooner. A
-// configuration with patches or timeouts stays as it is, because kubeadm takes only one folder of patches. Those of a built-in class
+// configuration with patches or timeouts stays as it is, because kubeadm takes only one folder of patches. The patches of a built-in class
 // are copied to that folder instead, or else a setting of the kubelet would change each Pod.
 func WithQuickStaticPods(steps []Step) []Step {
 	at := slices.IndexFunc(steps, func(step Step) bool {

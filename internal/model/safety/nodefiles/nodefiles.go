@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package nodefiles decides which machines need a permission for their files. A file makes the editor of a Cluster root on its machines, so
-// their owner has to allow those from the variables of the built-in classes (docs/adr/0127-permission-for-files.md).
+// their owner has to allow files from the variables of the built-in classes (docs/adr/0127-permission-for-files.md).
 package nodefiles
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// Marker is a file that the classes add to those from variables. It goes wherever they go, also into bootstrap data and the target of an
+	// Marker is a file that the classes add to the files from variables. It goes wherever they go, also into bootstrap data and the target of an
 	// update, and no variable removes it.
 	Marker = "/etc/kubernetes/slipway-cluster-files"
 	// KubeletPatch needs no permission, because the kubelet's flags reach as far.

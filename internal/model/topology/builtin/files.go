@@ -23,7 +23,7 @@ const (
 	ModulesFile = "/etc/modules-load.d/slipway-cluster.conf"
 )
 
-// needsEncoding matches the contents that the classes write in base64: those with a tag of Jinja, or a character that YAML does not keep.
+// needsEncoding matches the contents that the classes write in base64: texts with a tag of Jinja, or a character that YAML does not keep.
 var needsEncoding = regexp.MustCompile(`[{][{%]|[\x7f-\x9f\x{feff}\x{fffe}\x{ffff}]`)
 
 // File is an item of the variable files or groupFiles.
@@ -43,7 +43,7 @@ type SecretKey struct{ Name, Key string }
 func (f File) ForControlPlane() bool { return strings.HasPrefix(f.Path, ControlPlaneFolder+"/") }
 
 // Files returns the files of the control plane or of a group, sorted by path. values are the variables with the overrides of that part.
-// The files that stand for other variables are not among them.
+// The files from other variables are not among them.
 func Files(values map[string]any, controlPlane bool) []File {
 	byPath := map[string]File{}
 	for _, file := range slices.Concat(listedFiles(values, "files"), listedFiles(values, "groupFiles")) {

@@ -44,7 +44,7 @@ type Situation struct {
 	SecretContent func(name, key string) []byte
 }
 
-// Problems checks the variables of a Cluster with a built-in class. Those of MemoryV1 reach no program, so any value works there.
+// Problems checks the variables of a Cluster with a built-in class. The variables of MemoryV1 reach no program, so any value works there.
 func Problems(cluster *clusterv1.Cluster, situation Situation) []Problem {
 	name, topology := ClassOf(cluster), cluster.Spec.Topology
 	if name == "" || name == MemoryV1 {

@@ -19,7 +19,7 @@ import (
 const (
 	// maxContent is the limit of a file in a KubeadmConfig.
 	maxContent = 10240
-	// A patch writes at most 64 KiB, which also hold the paths, JSON's escapes, and the files that stand for other variables.
+	// A patch writes at most 64 KiB, which also hold the paths, JSON's escapes, and the files from other variables.
 	maxFiles, maxMachineContent = 50, 32 << 10
 	// maxClusterContent leaves room in the annotation in which kubectl apply keeps a copy of the Cluster.
 	maxClusterContent = 160 << 10
@@ -48,7 +48,7 @@ var reserved = []struct{ paths, problem string }{
 	{"/opt/cni/bin /var/lib/cni /var/lib/kube-proxy /var/lib/cloud /kind", "belongs to the programs of the node: choose another path"},
 }
 
-// openFolders are for users' files, although they lie in or beside what is reserved.
+// openFolders are for users' files, although they lie in or beside reserved paths.
 var openFolders = []string{ControlPlaneFolder, "/var/lib/kubelet/seccomp", "/etc/containerd/conf.d"}
 
 // noTrialFile is the one path of Slipway that users write: it is the only way past a wrong refusal of the trial of an update in place.
@@ -157,7 +157,7 @@ func (c *checker) checkSizeOfFiles(cluster *clusterv1.Cluster) {
 	}
 }
 
-// checkKubeletConfigSize checks the file that stands for the variable.
+// checkKubeletConfigSize checks the file that the variable becomes.
 func (c *checker) checkKubeletConfigSize() {
 	encoded, _ := json.Marshal(c.values["kubeletConfig"]) // it came from JSON
 	if limit := contentLimit(string(encoded)); len(encoded) > limit {
