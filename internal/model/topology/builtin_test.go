@@ -66,7 +66,8 @@ func TestVariablesOfBuiltinClasses(t *testing.T) {
 	}{
 		{`files: [{path: /b, secret: {name: s, key: k}}, {path: /a, content: "", permissions: "755"}]`, "", map[string]string{
 			kubeadm + "files": `[{"owner":"root:root","path":"/a","permissions":"755"},` +
-				`{"contentFrom":{"secret":{"key":"unknown","name":"one-file-copies"}},"owner":"root:root","path":"/b","permissions":"0600"},` + marker + "]",
+				`{"contentFrom":{"secret":{"key":"unknown","name":"one-file-copies"}},"owner":"root:root","path":"/b","permissions":"0600"},` +
+				strings.Replace(marker, `\n`, `\n/b\n`, 1) + "]",
 			components + "apiServer.extraVolumes": "null", components + "scheduler": "null",
 		}},
 		{`files: [{path: /a, content: x}, {path: /b, content: x}]`, `groupFiles: [{path: /b, content: z}]`, map[string]string{

@@ -56,7 +56,7 @@ type Work struct {
 	Kubeadm, Files string
 	// Owned are all files of the user. The update changes Written and Removed.
 	Owned, Written, Removed []string
-	// Kernel has those of Written that the agent writes itself.
+	// Kernel has the files of Written that the agent writes itself.
 	Kernel Kernel `json:",omitempty"`
 	// Secrets are the contents of the new files from Secrets, and SecretPaths the paths of the old ones. No message may quote them.
 	Secrets     [][]byte `json:",omitempty"`

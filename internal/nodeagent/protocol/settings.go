@@ -8,6 +8,8 @@ const (
 	ModulesFile        = "/etc/modules-load.d/slipway-cluster.conf"
 	PatchesFolder      = "/etc/kubernetes/slipway-patches"
 	ControlPlaneFolder = "/etc/kubernetes/control-plane"
+	// MarkerFile comes with the files from variables. After its first line, it lists the paths of the files from Secrets.
+	MarkerFile = "/etc/kubernetes/slipway-cluster-files"
 )
 
 // KernelRecord has the state of the kernel from before KernelFiles took effect.

@@ -16,9 +16,11 @@ import (
 )
 
 // notForRuntime are the paths that containerd is known not to read. Any other file may be a certificate or a part of its environment.
-var notForRuntime = []string{protocol.SysctlFile, protocol.ModulesFile, protocol.PatchesFolder, protocol.ControlPlaneFolder, "/etc/kubernetes/kubelet.conf.d"}
+var notForRuntime = []string{
+	protocol.SysctlFile, protocol.ModulesFile, protocol.MarkerFile, protocol.PatchesFolder, protocol.ControlPlaneFolder, "/etc/kubernetes/kubelet.conf.d",
+}
 
-// replacesRuntime ignores the user's files, of which those from Secrets are written in each update.
+// replacesRuntime ignores the user's files, because each update writes the files from Secrets.
 func (u *update) replacesRuntime() bool {
 	return strings.Contains(strings.Join(without(u.Lines(savedList), u.Owned), " "), "containerd")
 }

@@ -3,59 +3,21 @@
 package update
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
-// pieceLength is the length to which YAML's errors cut a value.
-const pieceLength = 7
-
-// shortWord matches the words that can be a password, and have no piece.
-var shortWord = regexp.MustCompile(`[^\s"'\x60\\,:=(){}\[\]]+`)
-
-// redact removes the content of files from Secrets from the messages of a program, which may quote any part of them. It hides each piece
-// and each short word that a message has in common with such a file, unless kubeadm's configuration or a path has it too.
+// redact removes the old and the new content of files from Secrets from the messages of a program.
 func (u *update) redact(messages string) string {
-	if len(u.Secrets)+len(u.SecretPaths) == 0 {
-		return messages
-	}
-	secret := map[string]bool{}
+	var contents []string
 	for _, content := range u.Secrets {
-		eachPart(string(content), func(part string, _ int) { secret[part] = true })
+		contents = append(contents, string(content))
 	}
 	for _, path := range u.SecretPaths {
 		path = u.resolve(path)
-		eachPart(u.Tree.Text(path)+"\n"+u.Tree.Text(saved+path), func(part string, _ int) { secret[part] = true })
+		contents = append(contents, u.Tree.Text(path), u.Tree.Text(saved+path))
 	}
-	eachPart(strings.Join(slices.Concat([]string{u.Kubeadm}, u.Owned), "\n"), func(part string, _ int) { delete(secret, part) })
-	hidden := make([]bool, len(messages))
-	eachPart(messages, func(part string, at int) {
-		for i := 0; secret[part] && i < len(part); i++ {
-			hidden[at+i] = true
-		}
-	})
-	var kept strings.Builder
-	for i := range len(messages) {
-		if !hidden[i] {
-			kept.WriteByte(messages[i])
-		} else if i == 0 || !hidden[i-1] {
-			kept.WriteString("[redacted]")
-		}
-	}
-	return strings.ToValidUTF8(kept.String(), "")
-}
-
-// eachPart visits the pieces within the lines of a text, and its short words.
-func eachPart(text string, visit func(part string, at int)) {
-	for at := 0; at+pieceLength <= len(text); at++ {
-		if piece := text[at : at+pieceLength]; !strings.Contains(piece, "\n") {
-			visit(piece, at)
-		}
-	}
-	for _, word := range shortWord.FindAllStringIndex(text, -1) {
-		if length := word[1] - word[0]; length >= 4 && length < pieceLength {
-			visit(text[word[0]:word[1]], word[0])
-		}
-	}
+	return protocol.HideSecrets(messages, contents, strings.Join(slices.Concat([]string{u.Kubeadm}, u.Owned), "\n"))
 }

@@ -41,7 +41,8 @@ func WithFilesInEffect(steps []Step) []Step {
 		added = append(added, Setup{What: "apply sysctls and kernel modules", Script: protocol.Program + " kernel apply <<'END'\n" + string(input) + "\nEND"})
 		added = append(added, slices.DeleteFunc(slices.Clone(steps), func(step Step) bool { return !isKernelFile(step) })...)
 	}
-	if slices.ContainsFunc(steps, configuresRuntime) && !hasOwnCommands(steps) {
+	// The files of other classes have never caused a restart, and may rely on that.
+	if Writes(steps, protocol.MarkerFile) && slices.ContainsFunc(steps, configuresRuntime) && !hasOwnCommands(steps) {
 		added = append(added, Setup{What: "restart containerd with its files", Script: restartRuntimeScript})
 	}
 	for _, step := range added {

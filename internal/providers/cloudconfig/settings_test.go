@@ -12,12 +12,15 @@ import (
 func TestFilesInEffect(t *testing.T) {
 	sysctls, dropIn := WriteFile{Path: protocol.SysctlFile, Content: []byte("a = $(b)\nEND\n")}, WriteFile{Path: "/etc/containerd/conf.d/a.toml"}
 	other, kubeadm := WriteFile{Path: "/etc/sysctl.d/own.conf"}, Command{Origin: "runcmd[0]", Shell: "kubeadm join"}
+	marker, marked := WriteFile{Path: protocol.MarkerFile}, "write "+protocol.MarkerFile+"; "
+	install := Command{Origin: "runcmd[0]", Shell: "install"}
 	const writeOther, join = "write /etc/sysctl.d/own.conf; ", "runcmd[0]: kubeadm join; "
 	for want, steps := range map[string][]Step{
 		writeOther + join: {other, kubeadm},
 		writeOther + "apply sysctls and kernel modules; write " + sysctls.Path + "; " + join: {sysctls, other, kubeadm},
-		"write " + dropIn.Path + "; restart containerd with its files; " + join:              {dropIn, kubeadm},
-		"write " + dropIn.Path + "; runcmd[0]: install; " + join:                             {dropIn, Command{Origin: "runcmd[0]", Shell: "install"}, kubeadm},
+		"write " + dropIn.Path + "; " + join:                                                 {dropIn, kubeadm},
+		marked + "write " + dropIn.Path + "; restart containerd with its files; " + join:     {marker, dropIn, kubeadm},
+		marked + "write " + dropIn.Path + "; runcmd[0]: install; " + join:                    {marker, dropIn, install, kubeadm},
 	} {
 		var got string
 		for _, step := range WithFilesInEffect(steps) {

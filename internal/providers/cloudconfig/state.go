@@ -45,7 +45,8 @@ type State struct {
 	StepNumber, Steps int
 	// ExitCode is the failed step's exit code.
 	ExitCode int
-	// Output has the last lines of output, at most 20, without secrets.
+	// Output has the last lines of output, at most 20, without secrets. Only after a success, when no message shows it, it may quote a
+	// file from a Secret.
 	Output string
 	// KubeletError is the last error of a kubelet that keeps exiting, without secrets; else empty. It is read while the
 	// bootstrap runs and after its failure.
@@ -121,13 +122,16 @@ done
 [ -e "$state/stopped" ] && echo stopped=yes
 [ -e "$state/skipped" ] && sed 's/^/skipped=/' "$state/skipped"
 %[5]s
+if ! grep -qsx 0 "$state/exit"; then
+%[6]s
+fi
 echo output:
 tail -n %[4]d "$state/output" 2>/dev/null | cut -c 1-500
 exit 0`
 
 // ReadState reads the state of a node's bootstrap. It fails if the node does not answer within 10 s.
 func ReadState(ctx context.Context, node Node) (State, error) {
-	script := fmt.Sprintf(stateScript, StateDirectory, SentinelPath, unitName, outputLines, kubeletScript)
+	script := fmt.Sprintf(stateScript, StateDirectory, SentinelPath, unitName, outputLines, kubeletScript, SecretFilesScript)
 	bounded, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	stdout, stderr, code, err := node.Exec(bounded, []string{"/bin/sh", "-c", script}, nil)
@@ -166,6 +170,7 @@ func parseState(text string) (State, error) {
 		}
 	}
 	state.KubeletError = kubeletError(journal, parseUnixTime(values["configured"]), parseUnixTime(values["now"]))
+	state.Output, state.KubeletError = HideSecretFiles(state.Output, facts), HideSecretFiles(state.KubeletError, facts)
 	state.Sentinel = values["sentinel"] == "yes"
 	state.Started, state.Finished = parseUnixTime(values["started"]), parseUnixTime(values["finished"])
 	if count, title, found := strings.Cut(values["step"], " "); found {

@@ -91,7 +91,22 @@ func readOne(ctx context.Context, node access.Node, request Request, source stri
 	if err != nil {
 		return Part{}, err
 	}
-	return parse(source, output.String(), lines, room), nil
+	part := parse(source, output.String(), lines, room)
+	if source != Bootstrap || len(part.Text) == 0 {
+		return part, nil
+	}
+	return withoutSecretFiles(ctx, node, part, room)
+}
+
+// withoutSecretFiles hides the quotations of files from Secrets.
+func withoutSecretFiles(ctx context.Context, node access.Node, part Part, room int) (Part, error) {
+	var files strings.Builder
+	if err := node.Run(ctx, cloudconfig.SecretFilesScript, nil, &access.LimitedWriter{To: &files, Room: 16 << 20}); err != nil {
+		return Part{}, err
+	}
+	text, grown := LastBytes(cloudconfig.HideSecretFiles(string(part.Text), files.String()), room)
+	part.Text, part.Cut = []byte(text), part.Cut || grown
+	return part, nil
 }
 
 // parse reads the output of a script.

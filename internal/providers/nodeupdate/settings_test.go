@@ -12,14 +12,16 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 )
 
 func TestClassesAndAgentAgreeOnPaths(t *testing.T) {
-	classes := []string{builtin.SysctlFile, builtin.ModulesFile, builtin.PatchesFolder, builtin.ControlPlaneFolder}
-	if agent := []string{protocol.SysctlFile, protocol.ModulesFile, protocol.PatchesFolder, protocol.ControlPlaneFolder}; !slices.Equal(classes, agent) {
+	classes := []string{builtin.SysctlFile, builtin.ModulesFile, builtin.PatchesFolder, builtin.ControlPlaneFolder, nodefiles.Marker}
+	agent := []string{protocol.SysctlFile, protocol.ModulesFile, protocol.PatchesFolder, protocol.ControlPlaneFolder, protocol.MarkerFile}
+	if !slices.Equal(classes, agent) {
 		t.Errorf("the classes have %q, and the agent has %q", classes, agent)
 	}
 }

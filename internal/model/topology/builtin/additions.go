@@ -90,7 +90,7 @@ func (a additions) hasVariable(variable clusterv1.ClusterClassVariable) bool {
 }
 
 // isRestricted reports whether the owner of a class has removed or limited kubeletFlags. The additions that need no permission reach as far
-// as that variable does, so they would give back what the owner has taken from the editors of Clusters.
+// as that variable does, so they would give back a right that the owner has taken from the editors of Clusters.
 func (a additions) isRestricted(class *clusterv1.ClusterClass) bool {
 	own := variableNamed(class, "kubeletFlags")
 	if own == nil {
