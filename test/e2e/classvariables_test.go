@@ -117,6 +117,14 @@ func (v *variablesTest) command(arguments ...string) result {
 	return got
 }
 
+// read runs a command for testNoLeak, to which the output of a failure would prove nothing.
+func (v *variablesTest) read(t *testing.T, arguments ...string) {
+	t.Helper()
+	if got := v.command(arguments...); got.exitCode != 0 {
+		t.Errorf("slipway %s: %s", strings.Join(arguments, " "), got)
+	}
+}
+
 // apply fails the test for an error, but does not end it.
 func (v *variablesTest) apply(t *testing.T, e edition, flags ...string) (succeeded bool) {
 	t.Helper()
@@ -150,7 +158,9 @@ func (v *variablesTest) inPlace(controlPlanes int, change editionTest) editionTe
 }
 
 func (v *variablesTest) rollOut(t *testing.T, e edition) {
-	v.command("plan", "-f", v.fileOf(e).save(), "-o=json")
+	if e.token > 0 {
+		v.read(t, "plan", "-f", v.fileOf(e).save(), "-o=json")
+	}
 	if !v.apply(t, e, "--wait=8m") {
 		t.FailNow()
 	}
@@ -195,7 +205,7 @@ func (v *variablesTest) revertMidway(t *testing.T, e edition) {
 	if !slices.ContainsFunc(v.controlPlanes(), func(host *testhosts.Host) bool { return v.on(host, "cat /etc/motd") == e.motd() }) {
 		t.Error("the revert has come too late: all control planes have the next edition")
 	}
-	v.w.awaitUpdated(t, "grep -qxF '"+e.motd()+"' /etc/motd")
+	v.w.awaitUpdated(t, "grep -qxF '"+e.motd()+"' /etc/motd; grep -q "+e.tokenText()+" /etc/shop/token")
 }
 
 // breakAndUndo changes other values with the broken file, which the rollback must take back too.
@@ -205,19 +215,25 @@ func (v *variablesTest) breakAndUndo(t *testing.T, e edition) {
 	if !v.apply(t, next) {
 		t.FailNow()
 	}
-	var failed inplace.Record
-	v.w.awaitMachines(t, "the update of a control plane has failed, and no other runs", true, func(all []clusterv1.Machine) string {
+	// The worker does not wait for the control plane, and would be caught in the middle of its own attempt.
+	failed := map[string]inplace.Record{}
+	v.w.awaitMachines(t, "the updates of a control plane and of the worker have failed, and no other runs", true, func(all []clusterv1.Machine) string {
 		for _, machine := range all {
 			if record := inplace.RecordOf(&machine); record.Active() {
 				return machine.Name + " is at " + string(record.Step)
-			} else if record.Ended() && isControlPlaneMachine(machine) {
-				failed = record
+			} else if record.Ended() {
+				failed[machine.Name] = record
 			}
 		}
-		return unless(fmt.Sprint(failed.Ended()), "true")
+		if len(failed) < 2 {
+			return fmt.Sprint(len(failed), " have failed")
+		}
+		return ""
 	})
-	if failed.Step != inplace.RolledBack || !strings.Contains(failed.Problem, "containerd") {
-		t.Errorf("the update has ended as %s, with the problem %q; want RolledBack, and the name of containerd", failed.Step, failed.Problem)
+	for name, record := range failed {
+		if record.Step != inplace.RolledBack || !strings.Contains(record.Problem, "containerd") {
+			t.Errorf("the update of %s has ended as %s, with the problem %q; want RolledBack, and the name of containerd", name, record.Step, record.Problem)
+		}
 	}
 	v.step("rolled back", func(t *testing.T) {
 		v.expectEdition(t, e)
@@ -251,7 +267,7 @@ func (v *variablesTest) expectEdition(t *testing.T, e edition) {
 // testNoLeak reads all that a user can read without the right to read Secrets or files.
 func (v *variablesTest) testNoLeak(t *testing.T) {
 	for _, line := range []string{"describe cluster prod", "get manifest prod", "get clusters -o=json", "host list"} {
-		v.command(strings.Fields(line)...)
+		v.read(t, strings.Fields(line)...)
 	}
 	texts := map[string]string{"the output of slipway": strings.Join(v.printed, "\n")}
 	for _, kind := range append(slices.Clone(kinds), clusterv1.GroupVersion.WithKind("ClusterClass")) {
