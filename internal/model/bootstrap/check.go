@@ -23,10 +23,9 @@ func Check(path string, in Input) error {
 			return err
 		}
 	}
-	edited := editsConfiguration(in.Spec)
 	settings := rules.Settings{
 		Spec: in.Spec, Path: path, KubernetesVersion: in.KubernetesVersion, Network: in.Network, Endpoint: in.ControlPlaneEndpoint,
-		Replaced: func(value string) bool { return edited || !isIgnition(in.Spec) && usesJinja(value) },
+		Replaced: replacedIn(in.Spec),
 	}
 	findings := settings.Join
 	if in.Step == Init {
@@ -36,6 +35,12 @@ func Check(path string, in Input) error {
 		return finding
 	}
 	return nil
+}
+
+// replacedIn returns a function that reports whether the machine may replace a value of a spec before kubeadm reads it.
+func replacedIn(spec bootstrapv1.KubeadmConfigSpec) func(value string) bool {
+	edited := editsConfiguration(spec)
+	return func(value string) bool { return edited || !isIgnition(spec) && usesJinja(value) }
 }
 
 // editsConfiguration reports whether commands or files of the user mention the place of kubeadm's configuration. They may

@@ -25,6 +25,7 @@ const (
 	ControllerManager = "kube-controller-manager"
 	Scheduler         = "kube-scheduler"
 	Kubelet           = "kubelet"
+	Etcd              = "etcd"
 )
 
 //go:embed flags.txt
@@ -56,63 +57,123 @@ var flagTypes = sync.OnceValue(func() map[uint]map[string]map[string]string {
 
 var flagName = regexp.MustCompile(`^[a-z][-_a-z0-9]*$`)
 
-// Flags returns the flags with which a program does not start, with their names as paths. Values may be secret, so the findings have none.
-// For a version that flags.txt lacks, only the form of names is checked.
+// Flags returns the flags with which a program does not start, with their names as paths. Values may be secret, so the findings have none,
+// apart from the names of feature gates, plugins and labels. For a version that flags.txt lacks, only the form of names is checked.
 func Flags(program, kubernetes string, flags map[string]string) (findings []Finding) {
-	p := programFlags{name: program, version: kubernetes, values: map[string]string{}}
-	if parsed, err := version.ParseGeneric(kubernetes); err == nil && parsed.Major() == 1 {
-		p.known = flagTypes()[parsed.Minor()]
-	}
-	for name, value := range flags {
-		p.values[strings.ReplaceAll(name, "_", "-")] = value
-	}
+	p := newProgramFlags(program, kubernetes, flags)
 	for _, name := range slices.Sorted(maps.Keys(p.values)) {
-		if reason := p.problem(name); reason != "" {
-			shown, _, _ := strings.Cut(strings.ReplaceAll(name, " ", "="), "=")
-			findings = append(findings, Finding{Path: shown, Reason: reason})
+		if reason := cmp.Or(p.nameProblem(name), p.valueProblem(name, p.values[name]), p.relationProblem(name)); reason != "" {
+			findings = append(findings, flagFinding(name, reason))
 		}
 	}
 	return findings
+}
+
+// flagFinding leaves out a value that was written into the name.
+func flagFinding(name, reason string) Finding {
+	shown, _, _ := strings.Cut(strings.ReplaceAll(name, " ", "="), "=")
+	return Finding{Path: shown, Reason: reason}
+}
+
+// Knows reports whether flags.txt has a version of Kubernetes.
+func Knows(kubernetes string) bool { return namesOf(kubernetes) != nil }
+
+// Plugins returns the admission plugins of a version; none if it is unknown.
+func Plugins(kubernetes string) []string {
+	return slices.Sorted(maps.Keys(namesOf(kubernetes)["plugin"]))
+}
+
+// KubeletFlag returns the flag that is spelled like a field of the kubelet's configuration, in any known version; empty if there is none.
+func KubeletFlag(field string) string {
+	return kubeletFlags()[strings.ToLower(strings.ReplaceAll(field, ".", ""))]
+}
+
+var kubeletFlags = sync.OnceValue(func() map[string]string {
+	flags := map[string]string{}
+	for _, names := range flagTypes() {
+		for flag := range names[Kubelet] {
+			flags[strings.ReplaceAll(flag, "-", "")] = flag
+		}
+	}
+	return flags
+})
+
+func namesOf(kubernetes string) map[string]map[string]string {
+	if parsed, err := version.ParseGeneric(kubernetes); err == nil && parsed.Major() == 1 {
+		return flagTypes()[parsed.Minor()]
+	}
+	return nil
 }
 
 type programFlags struct {
 	name, version string
 	known         map[string]map[string]string
 	values        map[string]string
+	// discreet keeps even the entries of lists out of the findings.
+	discreet bool
 }
 
-func (p programFlags) problem(name string) string {
-	kind, exists := p.known[p.name][name]
-	switch value := p.values[name]; {
+func newProgramFlags(program, kubernetes string, flags map[string]string) programFlags {
+	p := programFlags{name: program, version: kubernetes, known: namesOf(kubernetes), values: map[string]string{}}
+	for name, value := range flags {
+		p.values[p.normal(name)] = value
+	}
+	return p
+}
+
+// normal returns a name as the program reads it.
+func (p programFlags) normal(name string) string {
+	if p.name == Etcd {
+		return name
+	}
+	return strings.ReplaceAll(name, "_", "-")
+}
+
+func (p programFlags) nameProblem(name string) string {
+	_, exists := p.known[p.name][name]
+	switch {
 	case strings.HasPrefix(name, "-"):
 		return "write the name without its leading dashes"
 	case strings.ContainsAny(name, "= "):
 		return "write a flag as NAME: VALUE"
 	case !flagName.MatchString(name), p.known != nil && !exists:
 		return p.unknown(name)
-	case p.name == Kubelet && strings.ContainsAny(value, " \t\n") && !strings.ContainsAny(value, `"'\`):
-		return "the kubelet's service splits its flags at spaces: remove them from the value"
-	default:
-		return cmp.Or(typeProblem(kind, name, value), p.listProblem(name, value), p.meaningProblem(name, value))
 	}
+	return ""
+}
+
+func (p programFlags) valueProblem(name, value string) string {
+	if p.name == Kubelet && strings.ContainsAny(value, " \t\n") && !strings.ContainsAny(value, `"'\`) {
+		return "the kubelet's service splits its flags at spaces: remove them from the value"
+	}
+	return cmp.Or(typeProblem(p.known[p.name][name], name, value), p.listProblem(name, value), p.meaningProblem(name, value))
 }
 
 func (p programFlags) unknown(name string) string {
-	text := fmt.Sprintf("%s %s has no such flag: ", p.name, p.version)
-	if other := nearest(name, p.known[p.name]); other != "" {
+	text := strings.TrimSpace(p.name+" "+p.version) + " has no such flag: "
+	if p.name == Etcd && p.version != "" {
+		text = "the etcd of Kubernetes " + p.version + " has no such flag: "
+	}
+	if other := Nearest(name, slices.Sorted(maps.Keys(p.known[p.name]))); other != "" {
 		return text + "did you mean " + other + "?"
 	}
-	if p.name == Kubelet {
-		return text + "remove it; a setting of its configuration file needs a ClusterClass of your own, with a file in /etc/kubernetes/kubelet.conf.d"
+	if _, stable := p.known[p.name][strings.TrimPrefix(name, "experimental-")]; stable {
+		return text + "did you mean " + strings.TrimPrefix(name, "experimental-") + "?"
+	}
+	switch {
+	case p.name == Kubelet && p.discreet:
+		return text + "remove it; a setting of its configuration file belongs into a patch for kubeletconfiguration"
+	case p.name == Kubelet:
+		return text + "remove it; a setting of its configuration file belongs into the variable kubeletConfig"
 	}
 	return text + "remove it"
 }
 
-// nearest returns a name that differs only in case, dashes, and two adjacent letters at most; empty if there is none.
-func nearest(name string, known map[string]string) (best string) {
+// Nearest returns a name that differs only in case, dashes, and two adjacent letters at most; empty if there is none.
+func Nearest(name string, known []string) (best string) {
 	plain := func(text string) string { return strings.ToLower(strings.ReplaceAll(text, "-", "")) }
 	least := 3
-	for _, other := range slices.Sorted(maps.Keys(known)) {
+	for _, other := range known {
 		a, b := plain(name), plain(other)
 		for a != "" && b != "" && a[0] == b[0] {
 			a, b = a[1:], b[1:]
@@ -137,6 +198,9 @@ func typeProblem(kind, name, value string) string {
 	case "int":
 		example = "a whole number"
 		_, err = strconv.ParseInt(value, 0, 64)
+	case "uint":
+		example = "a whole number without a unit or a sign"
+		_, err = strconv.ParseUint(value, 0, 64)
 	case "float":
 		example = "a number"
 		_, err = strconv.ParseFloat(value, 64)
@@ -169,35 +233,62 @@ func items(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
 }
 
-// listProblem checks the lists of feature gates, admission plugins and labels, which have no secrets.
+// listProblem checks the lists of feature gates, admission plugins and labels.
 func (p programFlags) listProblem(name, value string) string {
-	for _, item := range items(value) {
-		key, setting, _ := strings.Cut(item, "=")
-		key, setting = strings.TrimSpace(key), strings.TrimSpace(setting)
-		switch {
-		case name == "node-labels":
-			if reason := NodeLabelProblem(key, setting); reason != "" {
-				return reason
-			}
-		case p.known == nil:
-		case name == "feature-gates":
-			key = strings.TrimPrefix(key, "kube:")
-			on, err := strconv.ParseBool(setting)
-			switch locked, exists := p.known["gate"][key]; {
-			case err != nil:
-				return "write the value like Name=true, with commas between several"
-			case !exists:
-				return fmt.Sprintf("Kubernetes %s has no feature gate %q: correct or remove it", p.version, key)
-			case locked == strconv.FormatBool(!on):
-				return fmt.Sprintf("the feature gate %s is always %s in Kubernetes %s: remove it", key, locked, p.version)
-			}
-		case name == "enable-admission-plugins", name == "disable-admission-plugins":
-			if _, exists := p.known["plugin"][item]; !exists {
-				return fmt.Sprintf("Kubernetes %s has no admission plugin %q: correct or remove it, and write no spaces", p.version, item)
-			}
+	for i, item := range items(value) {
+		reason, kind := p.itemProblem(name, item)
+		if reason != "" && p.discreet {
+			return fmt.Sprintf("entry %d is no %s that %s accepts: correct or remove it", i+1, kind, strings.TrimSpace(p.name+" "+p.version))
+		} else if reason != "" {
+			return reason
 		}
 	}
 	return ""
+}
+
+func (p programFlags) itemProblem(name, item string) (reason, kind string) {
+	key, setting, _ := strings.Cut(item, "=")
+	key, setting = strings.TrimSpace(key), strings.TrimSpace(setting)
+	switch {
+	case name == "node-labels":
+		return NodeLabelProblem(key, setting), "label"
+	case p.known == nil:
+	case name == "feature-gates":
+		reason = "write the value like Name=true, with commas between several"
+		if on, err := strconv.ParseBool(setting); err == nil {
+			reason = GateProblem(p.name, p.version, strings.TrimPrefix(key, "kube:"), on)
+		}
+		return reason, "setting of a feature gate"
+	case name == "enable-admission-plugins", name == "disable-admission-plugins":
+		if _, exists := p.known["plugin"][item]; !exists {
+			return fmt.Sprintf("Kubernetes %s has no admission plugin %q: correct or remove it, and write no spaces", p.version, item), "admission plugin"
+		}
+	}
+	return "", ""
+}
+
+// GateProblem explains why a program does not start with a feature gate; empty if it does, or if the version is unknown.
+func GateProblem(program, kubernetes, gate string, on bool) string {
+	gates, owner := namesOf(kubernetes)["gate"], "Kubernetes "+kubernetes
+	if program == Etcd {
+		gates, owner = namesOf(kubernetes)["etcd-gate"], "the etcd of "+owner
+	}
+	switch locked, exists := gates[gate]; {
+	case gates == nil:
+	case !exists:
+		return fmt.Sprintf("%s has no feature gate %q: correct or remove it", owner, gate)
+	case locked == strconv.FormatBool(!on):
+		return fmt.Sprintf("the feature gate %s is always %s in %s: remove it", gate, locked, owner)
+	}
+	return ""
+}
+
+// Choices returns the values of a flag; nil if it takes others too.
+func Choices(program, flag string) []string {
+	if program == Etcd {
+		return etcdChoices[flag]
+	}
+	return flagChoices[flag]
 }
 
 var flagChoices = map[string][]string{
@@ -206,23 +297,41 @@ var flagChoices = map[string][]string{
 	"cgroup-driver":           {"systemd", "cgroupfs"},
 	"cpu-manager-policy":      {"none", "static"},
 	"topology-manager-policy": {"none", "best-effort", "restricted", "single-numa-node"},
+	"topology-manager-scope":  {"container", "pod"},
+	"hairpin-mode":            {"promiscuous-bridge", "hairpin-veth", "none"},
 	"cloud-provider":          {"external"},
 }
 
 // meaningProblem checks values that a program parses, and then refuses.
 func (p programFlags) meaningProblem(name, value string) string {
-	choices := flagChoices[name]
+	choices := Choices(p.name, name)
 	switch {
 	case value == "":
 	case choices != nil && p.known != nil && !slices.Contains(choices, value):
 		return "the value must be one of " + strings.Join(choices, ", ")
 	case name == "oidc-issuer-url" && !isHTTPS(value):
 		return "the value must begin with https://"
+	case name == "auto-compaction-retention" && typeProblem("uint", name, value) != "" && typeProblem("duration", name, value) != "":
+		return "the value must be a whole number, or a time with a unit up to hours, such as 30m"
+	}
+	return ""
+}
+
+// relationProblem checks a flag against the others, and against the Pod that kubeadm writes.
+func (p programFlags) relationProblem(name string) string {
+	value := p.values[name]
+	switch {
+	case value == "":
+	case p.name == Etcd:
+		return p.etcdRelationProblem(name)
+	case p.name != APIServer:
+	case strings.HasPrefix(name, "oidc-") && p.values["authentication-config"] != "":
+		return "the API server refuses it together with authentication-config: describe the issuer under jwt in that file"
+	case (name == "authorization-mode" || strings.HasPrefix(name, "authorization-webhook-")) && p.values["authorization-config"] != "":
+		return "the API server refuses it together with authorization-config: list all authorizers in that file"
 	case name == "oidc-issuer-url" && p.values["oidc-client-id"] == "", name == "oidc-client-id" && p.values["oidc-issuer-url"] == "":
 		return "set both oidc-issuer-url and oidc-client-id"
-	case name == "eviction-soft" && p.values["eviction-soft-grace-period"] == "":
-		return "also set eviction-soft-grace-period, such as memory.available=1m"
-	case name == "anonymous-auth" && p.name == APIServer:
+	case name == "anonymous-auth":
 		if on, _ := strconv.ParseBool(value); !on {
 			return "kubeadm joins nodes and checks the health of API servers without credentials: remove it"
 		}

@@ -3,6 +3,7 @@
 package rules
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"os/exec"
@@ -52,6 +53,15 @@ var parsedFlags = []struct{ program, name, value, advice string }{
 	{ControllerManager, "bind-address", "0.0.0.0:10257", "IP address"},
 	{Scheduler, "port", "0", "no such flag"},
 	{Scheduler, "v", "4", ""},
+	{Etcd, "snapshot-count", "5000", ""},
+	{Etcd, "snapshot-count", "-1", "without a unit or a sign"},
+	{Etcd, "snapshot_count", "5000", "did you mean snapshot-count?"},
+	{Etcd, "heartbeat-interval", "200ms", "without a unit"},
+	{Etcd, "quota-backend-bytes", "8Gi", "whole number"},
+	{Etcd, "warning-apply-duration", "200ms", ""},
+	{Etcd, "experimental-warning-apply-duration", "200ms", "did you mean warning-apply-duration?"},
+	{Etcd, "feature-gates", "CompactHashCheck=true", ""},
+	{Etcd, "feature-gates", "WatchList=true", "no feature gate"},
 }
 
 func TestFlags(t *testing.T) {
@@ -76,6 +86,12 @@ func TestFlags(t *testing.T) {
 	check(Kubelet, "v1.37.3", "kube-reserved", "cpu=1, memory=1Gi", "spaces")
 	check(Kubelet, "v1.36.1", "feature-gates", "SidecarContainers=true", "")
 	check(Kubelet, "v1.37.3", "feature-gates", "SidecarContainers=true", "no feature gate")
+	check(Etcd, "v1.36.1", "experimental-warning-apply-duration", "1s", "")
+	check(Etcd, "v1.37.3", "tls-min-version", "TLS1.3", "")
+	check(Etcd, "v1.37.3", "tls-min-version", "VersionTLS13", "TLS1.3")
+	check(Etcd, "v1.37.3", "heartbeat-interval", "200", "")
+	check(Etcd, "v1.37.3", "heartbeat-interval", "201", "five times")
+	check(Etcd, "v1.37.3", "auto-compaction-retention", "1d", "30m")
 	check(Kubelet, "v1.50.0", "of-the-future", "1", "")
 	check(Kubelet, "v1.50.0", "maxPods", "1", "no such flag")
 }
@@ -107,6 +123,18 @@ func TestFlagsAgainstPrograms(t *testing.T) {
 	for _, c := range parsedFlags {
 		if printed, accepted := accepts(c.program, "--"+c.name+"="+c.value); accepted != (len(Flags(c.program, own, map[string]string{c.name: c.value})) == 0) {
 			t.Errorf("%s --%s=%s is accepted (%t), unlike by the rules: %.300s", c.program, c.name, c.value, accepted, printed)
+		}
+	}
+	etcdHelp, _ := run(Etcd, "--help")
+	for _, match := range regexp.MustCompile(`(?m)^  --([-a-z0-9]+)`).FindAllStringSubmatch(etcdHelp, -1) {
+		if printed, _ := accepts(Etcd, "--"+match[1]+"=1"); known[Etcd][match[1]] == "" && !strings.Contains(printed, "not defined") {
+			t.Errorf("flags.txt lacks etcd %s in %s", match[1], own)
+		}
+	}
+	for name, kind := range known[Etcd] {
+		value := map[string]string{"bool": "true", "duration": "1s", "int": "-1"}[kind]
+		if printed, accepted := accepts(Etcd, "--"+name+"="+cmp.Or(value, "1")); !accepted && (kind != "text" || strings.Contains(printed, "not defined")) {
+			t.Errorf("the etcd of %s has no flag %s of the type %s: %.200s", own, name, kind, printed)
 		}
 	}
 	for _, program := range []string{APIServer, ControllerManager, Scheduler, Kubelet} {
