@@ -28,23 +28,23 @@ func (c *changes) checkValues(wanted topology.Objects) (refusal string, warnings
 	if changed := cmp.Or(c.changedInfrastructure(wanted.Infrastructure), c.changedProxy(wanted.ControlPlane)); changed != "" {
 		return changed, nil
 	}
-	situation := builtin.Situation{IsNew: c.ControlPlane == nil, Port: settings.WithRanges(c.Cluster).APIServerPort, HasOwnFiles: hasOwnFiles(wanted.ControlPlane)}
+	situation := builtin.Situation{IsNew: c.ControlPlane == nil, Port: settings.WithRanges(c.Cluster).APIServerPort}
 	situation.SecretContent = c.files.Content
 	situation.UsersVariables = builtin.UsersVariables(builtin.Extended(c.Class))
 	if record, found := fixed.Of(c.Cluster); found {
 		situation.Port = record.Network.APIServerPort
 	}
-	if c.ControlPlane != nil && hasOwnFiles(c.ControlPlane.Unstructured) {
-		situation.HasOwnFiles = true
-	}
+	situation.HasOwnFiles, situation.Machines = c.hasOwnFiles(wanted.ControlPlane), c.machinesOf(wanted)
 	var refused []string
 	problems := builtin.Problems(c.Cluster, situation)
 	for _, problem := range problems {
 		var stops bool
 		isCurrent := builtin.IsCurrent(c.Cluster)
-		if problem.Starts {
+		switch {
+		case problem.Warns:
+		case problem.Starts:
 			stops = isCurrent && c.changesMachines(wanted)
-		} else {
+		default:
 			stops = isCurrent || c.changesMachines(wanted) || c.problemsAtRunningVersion(situation) < len(problems)
 		}
 		if stops {
@@ -62,16 +62,6 @@ func (c *changes) problemsAtRunningVersion(situation builtin.Situation) int {
 	running := *c.Cluster
 	running.Spec.Topology.Version = c.ControlPlane.DesiredVersion()
 	return len(builtin.Problems(&running, situation))
-}
-
-func hasOwnFiles(controlPlane *unstructured.Unstructured) bool {
-	return slices.ContainsFunc([][]string{
-		{"files"}, {"preKubeadmCommands"}, {"clusterConfiguration", "apiServer", "extraVolumes"}, {"clusterConfiguration", "controllerManager", "extraVolumes"},
-		{"clusterConfiguration", "scheduler", "extraVolumes"},
-	}, func(path []string) bool {
-		_, found, _ := unstructured.NestedFieldNoCopy(controlPlane.Object, slices.Concat([]string{"spec", "kubeadmConfigSpec"}, path)...)
-		return found
-	})
 }
 
 // changesMachines reports whether the wanted objects describe other machines than the existing ones, apart from their number and version.

@@ -27,6 +27,8 @@ type Problem struct {
 	Text string
 	// Starts is true if the machines run, and the value only lacks its effect.
 	Starts bool
+	// Warns is true if the value may be right or does no harm, so that it stops no change.
+	Warns bool
 }
 
 // Situation has the facts about a Cluster that its variables do not show.
@@ -39,6 +41,8 @@ type Situation struct {
 	HasOwnFiles bool
 	// UsersVariables are not checked, because a user has defined them in the class.
 	UsersVariables []string
+	// Machines describes the machines of each MachineDeployment by its name. The control plane has the empty name.
+	Machines map[string]Machines
 	// SecretContent returns the value of a key of a Secret that a file names; nil if it is unknown. The function may be nil too.
 	// No part of the value may appear in a Problem.
 	SecretContent func(name, key string) []byte
@@ -52,9 +56,11 @@ func Problems(cluster *clusterv1.Cluster, situation Situation) []Problem {
 	}
 	general := valuesOf(topology.Variables)
 	c := &checker{Situation: situation, class: Latest(name), isCurrent: IsCurrent(cluster), version: topology.Version, values: general}
+	c.domain = cluster.Spec.ClusterNetwork.ServiceDomain
 	c.checkEndpoint(ptr.Deref(topology.ControlPlane.Replicas, 1), cluster.Spec.ControlPlaneEndpoint.Host)
 	c.enter("the control plane", general, topology.ControlPlane.Variables.Overrides, "endpoint", "endpointPort", "endpointType", "site", "nodeTaints")
 	c.checkAdded(cluster, true)
+	c.findFiles("")
 	c.checkControlPlane()
 	c.checkNodes()
 	for _, group := range topology.Workers.MachineDeployments {
@@ -62,6 +68,7 @@ func Problems(cluster *clusterv1.Cluster, situation Situation) []Problem {
 		c.enter("MachineDeployment "+group.Name, general, group.Variables.Overrides,
 			"endpoint", "endpointPort", "endpointType", "site", "certNames", "apiServerFlags", "controllerManagerFlags", "schedulerFlags")
 		c.checkAdded(cluster, false)
+		c.findFiles(group.Name)
 		c.checkNodes()
 		c.checkWorkers()
 	}
@@ -70,11 +77,12 @@ func Problems(cluster *clusterv1.Cluster, situation Situation) []Problem {
 
 type checker struct {
 	Situation
-	class, version string
-	isCurrent      bool
+	class, version, domain string
+	isCurrent              bool
 	// part names the machines that get the values, which include its overrides.
 	part              string
 	values, overrides map[string]any
+	files             partFiles
 	problems          []Problem
 }
 
@@ -93,10 +101,18 @@ func (c *checker) enter(part string, general map[string]any, overrides []cluster
 }
 
 func (c *checker) add(starts bool, variable, text string) {
+	c.report(variable, Problem{Text: text, Starts: starts})
+}
+
+func (c *checker) report(variable string, problem Problem) {
+	if problem.Text == "" {
+		return
+	}
 	if _, overridden := c.overrides[variable]; overridden {
 		variable += " of " + c.part
 	}
-	if problem := (Problem{"variable " + variable + ": " + text, starts}); text != "" && !slices.Contains(c.problems, problem) {
+	problem.Text = "variable " + variable + ": " + problem.Text
+	if !slices.Contains(c.problems, problem) {
 		c.problems = append(c.problems, problem)
 	}
 }
@@ -191,6 +207,7 @@ func (c *checker) checkControlPlane() {
 	server := c.checkFlags("apiServerFlags", rules.APIServer)
 	c.checkFlags("controllerManagerFlags", rules.ControllerManager)
 	c.checkFlags("schedulerFlags", rules.Scheduler)
+	c.checkFlags("etcdFlags", rules.Etcd)
 	if port, given := server["secure-port"]; given && port != fmt.Sprint(cmp.Or(c.Port, fixed.DefaultPort)) {
 		c.fail("apiServerFlags", "secure-port: kubeadm expects the API servers on spec.clusterNetwork.apiServerPort: remove the flag")
 	}
@@ -198,45 +215,30 @@ func (c *checker) checkControlPlane() {
 	switch log := server["audit-log-path"]; {
 	case log != "" && server["audit-policy-file"] == "":
 		c.add(true, "apiServerFlags", "audit-log-path: without audit-policy-file, nothing is logged: "+defaultLog)
-	case log != "" && log != "-" && !c.HasOwnFiles:
+	case strings.HasPrefix(log, "/var/log/slipway-audit/") && strings.HasPrefix(server["audit-policy-file"], ControlPlaneFolder+"/"):
+	case strings.HasPrefix(log, ControlPlaneFolder+"/") && !c.files.hasOwn:
+		c.fail("apiServerFlags", "audit-log-path: the API server cannot write into %s: %s", ControlPlaneFolder, defaultLog)
+	case log != "" && log != "-" && !c.files.hasOwn:
 		c.add(true, "apiServerFlags", `audit-log-path: the file is lost with the container of the API server: set "-" for the log of its Pod`)
 	}
 }
 
 func (c *checker) checkFlags(variable, program string) map[string]string {
-	flags := c.texts(variable)
+	flags, refused := c.texts(variable), map[string]bool{}
 	for _, finding := range rules.Flags(program, c.version, flags) {
+		refused[finding.Path] = true
 		c.add(false, variable, finding.Error())
 	}
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		if program != rules.Kubelet && !c.HasOwnFiles && readsFile.MatchString(name) && flags[name] != "" {
-			c.add(false, variable, c.fileProblem(program, name, flags[name]))
+		switch owned := rules.OwnedEtcdFlag(name, flags[name]); {
+		case refused[name], strings.ContainsAny(name, "= "):
+		case program == rules.Etcd && owned != "":
+			c.add(false, variable, name+": "+owned)
+		default:
+			c.checkFilesOfFlag(variable, program, name, flags)
 		}
 	}
 	return flags
-}
-
-var (
-	readsFile = regexp.MustCompile(`^(config|[-a-z]+-(file|cafile|certfile|keyfile)|(authentication|authorization|encryption-provider|cloud)-config|` +
-		`kubelet-certificate-authority)$`)
-	// mounted matches the folders that kubeadm mounts into the Pods of the API server and the controller manager.
-	mounted = regexp.MustCompile(`^/(etc/(kubernetes/pki|ssl/certs|ca-certificates|pki/ca-trust|pki/tls/certs)|usr/(local/)?share/ca-certificates)/`)
-	// onEachNode matches the files there that need no user.
-	onEachNode = regexp.MustCompile(`^/(etc/kubernetes/pki/(etcd/|slipway-|(ca|sa|apiserver[-a-z]*|front-proxy-[a-z]+)\.(crt|key|pub)$)|` +
-		`etc/ssl/certs/|usr/share/)`)
-)
-
-func (c *checker) fileProblem(program, flag, file string) string {
-	const ownClass = "use a ClusterClass of your own with files and extraVolumes"
-	switch {
-	case program == rules.Scheduler:
-		return flag + ": the Pod of " + program + " has no files of its machine: remove the flag, or " + ownClass
-	case !mounted.MatchString(file) && c.class == Hosts:
-		return flag + ": the Pod of " + program + " does not have this folder: put the file into /etc/ssl/certs on each Host, or " + ownClass
-	case !mounted.MatchString(file), c.class == Containers && c.text("image") == "" && !onEachNode.MatchString(file):
-		return flag + ": the Pod of " + program + " does not have this file: remove the flag, or " + ownClass
-	}
-	return ""
 }
 
 // checkNodes checks the variables that control planes and workers have.
@@ -262,23 +264,7 @@ func (c *checker) checkNodes() {
 			c.add(false, "nodeLabels", rules.NodeLabelProblem(key, labels[key]))
 		}
 	}
-	c.checkKubeletDefaults(flags)
-}
-
-// checkKubeletDefaults compares flags with the settings that the kubelet has without them.
-func (c *checker) checkKubeletDefaults(flags map[string]string) {
-	high, low := 85, 80
-	if c.class != Hosts {
-		high = 100
-	}
-	_, _ = fmt.Sscan(flags["image-gc-high-threshold"], &high) // without a number, the default stays
-	_, _ = fmt.Sscan(flags["image-gc-low-threshold"], &low)
-	if low >= high || high > 100 {
-		c.fail("kubeletFlags", "image-gc-low-threshold is %d and image-gc-high-threshold %d: set the first below the second, and both to at most 100", low, high)
-	}
-	if c.class != Hosts && flags["cpu-manager-policy"] == "static" && flags["kube-reserved"]+flags["system-reserved"]+flags["reserved-cpus"] == "" {
-		c.fail("kubeletFlags", "cpu-manager-policy: static needs reserved CPUs: also set kube-reserved, such as cpu=500m")
-	}
+	c.checkKubelet(flags)
 }
 
 func (c *checker) checkWorkers() {
