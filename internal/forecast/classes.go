@@ -186,6 +186,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	forecast.warnOfMissingValues()
 	forecast.Notes = append(copied.Notes, simulator.extensionNotes(options.DryRuns)...)
 	forecast.finishRollouts()
+	forecast.Warnings = append(forecast.Warnings, simulator.flagWarnings(options.DryRuns, clusters)...)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
 	forecast.rest.Losses = append(simulator.workerLosses(simulator.machineObjects()), forecast.rest.Losses...)
 	forecast.rest.addSettings(ctx, options)
