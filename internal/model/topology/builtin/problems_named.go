@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/model/bootstrap/configs"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
-	"github.com/slipway-project/slipway/internal/model/bootstrap/rules/configs"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 )
 
 // This file checks the files that flags name: whether the program finds them, and their contents.
@@ -45,7 +46,7 @@ func (c *checker) findFiles(group string) {
 	}
 	c.files.hasOwn = c.HasOwnFiles || c.files.HasCommands || slices.ContainsFunc(c.files.Files, func(path string) bool {
 		_, listed := c.files.byPath[path]
-		return !listed && path != KubeletPatchFile && path != SysctlFile && path != ModulesFile
+		return !listed && !slices.Contains([]string{KubeletPatchFile, SysctlFile, ModulesFile, nodefiles.Marker}, path)
 	})
 }
 
