@@ -3,8 +3,8 @@
 package builtin
 
 import (
+	"github.com/slipway-project/slipway/internal/model/bootstrap/configs"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
-	"github.com/slipway-project/slipway/internal/model/bootstrap/rules/configs"
 )
 
 // checkKubelet checks kubeletConfig, alone and together with the flags.
