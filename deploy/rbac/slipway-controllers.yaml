@@ -2469,8 +2469,8 @@ spec:
       - configmaps
   validations:
   - expression: object.?data.orValue({}).all(k, k in ["hostPaths", "readOnlyHostPaths",
-      "images"])
-    message: 'unknown key: use hostPaths, readOnlyHostPaths and images'
+      "images", "allowFiles"])
+    message: 'unknown key: use hostPaths, readOnlyHostPaths, images and allowFiles'
   - expression: (variables.hostPaths + variables.readOnlyHostPaths).all(p, p == "/"
       || p.startsWith("/") && !p.matches(r"/[.]{0,2}(/|$)"))
     message: write host paths as absolute paths without . and .., and without / at
@@ -2830,7 +2830,8 @@ spec:
       && !(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))
     name: changed
   - expression: 'dyn(params.spec).?patches.orValue([]).exists(p, p.?external.?discoverVariablesExtension.hasValue())
-      ? [] : variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))'
+      ? [] : variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name)
+      && !(v.name in {"slipway-containers-v2":["files","groupFiles","kubeletConfig","sysctls","kernelModules","etcdFlags","etcdQuota","certificateRenewalDays","kubeProxy","engineSocket"],"slipway-hosts-v2":["files","groupFiles","kubeletConfig","sysctls","kernelModules","etcdFlags","etcdQuota","certificateRenewalDays","kubeProxy"],"slipway-memory-v2":["files","groupFiles","kubeletConfig","sysctls","kernelModules","etcdFlags","etcdQuota","certificateRenewalDays","kubeProxy"]}[?string(params.metadata.name)].orValue([])))'
     name: unknown
   - expression: variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default)
       && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) && (variables.joins
@@ -3001,7 +3002,8 @@ spec:
       && !(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))
     name: changed
   - expression: 'dyn(params.spec).?patches.orValue([]).exists(p, p.?external.?discoverVariablesExtension.hasValue())
-      ? [] : variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))'
+      ? [] : variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name)
+      && !(v.name in {"slipway-containers-v2":["files","groupFiles","kubeletConfig","sysctls","kernelModules","etcdFlags","etcdQuota","certificateRenewalDays","kubeProxy","engineSocket"],"slipway-hosts-v2":["files","groupFiles","kubeletConfig","sysctls","kernelModules","etcdFlags","etcdQuota","certificateRenewalDays","kubeProxy"],"slipway-memory-v2":["files","groupFiles","kubeletConfig","sysctls","kernelModules","etcdFlags","etcdQuota","certificateRenewalDays","kubeProxy"]}[?string(params.metadata.name)].orValue([])))'
     name: unknown
   - expression: variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default)
       && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) && (variables.joins
