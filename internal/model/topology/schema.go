@@ -178,7 +178,7 @@ func (s *schema) resolve(given, old any, budget *schemaBudget) (any, error) {
 // describe names the field of an error and the violated rule. It shows the value only if that is a number where the schema
 // expects one.
 func (s *schema) describe(err *field.Error, object map[string]any) string {
-	detail := cmp.Or(foreign.SchemaViolation(err.Field, err.Detail), string(err.Type))
+	detail := cmp.Or(foreign.SchemaViolation(err.Field, err.Detail), err.Type.String())
 	if value, missing := variableAt(object, err.Field); missing == nil && isNumberAt(s.structural, err.Field) {
 		switch value.(type) {
 		case int64, float64:
