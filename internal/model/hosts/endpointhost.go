@@ -81,7 +81,7 @@ func (n Need) explainFixed(all []hostsv1.Host) string {
 		return "no Host has the cluster's endpoint " + n.EndpointHost + "; add one at that address with slipway host add"
 	case n.EndpointTaken(all):
 		return FixedControlPlane + "; keep one replica, and undo the change or make it in place (updateStrategy in ClusterSettings, or upgrade --in-place)"
-	case n.obstacle(&all[at]) == notAllowingFiles:
+	case n.Files && !all[at].Spec.AllowFiles && cmp.Or(n.mismatchWithoutFiles(&all[at]), Busy(&all[at])) == "":
 		return FilesRefusal(all[at].Namespace, []string{all[at].Name})
 	}
 	return "the control plane needs Host " + all[at].Name + ", which has the cluster's endpoint: " + n.obstacle(&all[at])

@@ -43,7 +43,7 @@ func NewSource(secret *corev1.Secret, keys []builtin.SecretKey) Source {
 	return source
 }
 
-// SourceNames returns the Secrets to read for some sorted keys. It leaves out those that Resolve refuses without a look at them.
+// SourceNames returns the Secrets to read for some sorted keys. It leaves out the names that Resolve refuses without a look at them.
 func SourceNames(keys []builtin.SecretKey) []string {
 	names := slices.DeleteFunc(namesIn(keys), func(name string) bool { return !isName(name) })
 	return names[:min(len(names), maxSources)]

@@ -56,7 +56,7 @@ type Copies struct {
 	current, needed map[string][]byte
 }
 
-// Resolve names each content by a keyed digest. So a content that returns has its earlier name, and the name tells a viewer nothing.
+// Resolve names each content by a keyed digest. So a content that returns has its earlier name, and the name shows a viewer nothing.
 // users are the control plane and the templates of the Cluster.
 func Resolve(cluster *clusterv1.Cluster, observed Observed, users []*unstructured.Unstructured) Copies {
 	keys := builtin.SecretKeys(cluster)
@@ -93,7 +93,7 @@ func (c Copies) Content(name, key string) []byte {
 	return c.current[c.Entries[builtin.SecretKey{Name: name, Key: key}]]
 }
 
-// Redirect points all files from Secrets at the store, also those without an entry. So no variable can make a machine read another Secret.
+// Redirect points all files from Secrets at the store, also a file without an entry. So no variable can make a machine read another Secret.
 func Redirect(cluster *clusterv1.Cluster, values map[string]any, entries map[builtin.SecretKey]string) map[string]any {
 	if !builtin.IsCurrent(cluster) {
 		return values

@@ -86,7 +86,8 @@ func plan(tree clustertree.Tree, present namespace, found []Override) (Conversio
 				return Conversion{}, err
 			}
 			wanted, refusal := settings.Resolve(next.typed, without(cluster, moved))
-			if o.Obstacle = difference(before, valuesOf(wanted.On(without(cluster, moved)))); refusal != nil {
+			o.Obstacle = difference(before, valuesOf(wanted.On(without(cluster, moved))))
+			if refusal != nil {
 				o.Obstacle = refusal.Error()
 			}
 			if o.Obstacle == "" {
