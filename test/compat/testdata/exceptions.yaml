@@ -144,12 +144,12 @@
   - "policy ValidatingAdmissionPolicy/slipway-network-reach at becefc49"
   - "policy ValidatingAdmissionPolicyBinding/slipway-network-reach at ce2c8c62"
 
-- reason: The warnings know the new annotations, and the checks of a topology also spare a Cluster that waits for a class with min-healthy-seconds.
+- reason: The warnings know the new annotations, and the checks of a topology also spare a Cluster that waits for a class with min-healthy-seconds, or that has a new variable of a built-in class.
   refusesNoMore: true
   broken:
   - "policy ValidatingAdmissionPolicy/slipway-setting-warnings at dce5b118"
-  - "policy ValidatingAdmissionPolicy/slipway-topology at 4ced04ac"
-  - "policy ValidatingAdmissionPolicy/slipway-topology-warnings at f581d79b"
+  - "policy ValidatingAdmissionPolicy/slipway-topology at e20f9718"
+  - "policy ValidatingAdmissionPolicy/slipway-topology-warnings at 5612299e"
 
 - reason: A namespace with a Host in use can be deleted after its clusters.
   prevents: The deletion took the SSH key first, so the node on the Host could not be stopped, and kept running with its data and without an owner.
@@ -236,3 +236,8 @@
   refusesNoMore: true
   broken:
   - "policy ValidatingAdmissionPolicy/slipway-records at 0d2ea103"
+
+- reason: The policy for containers accepts the further key allowFiles.
+  refusesNoMore: true
+  broken:
+  - "policy ValidatingAdmissionPolicy/slipway-docker-policy-lists at d0bf643b"
