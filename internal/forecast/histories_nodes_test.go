@@ -95,7 +95,8 @@ func (v nodeValues) files() files {
 
 func fileSecret(login, token string) string {
 	encode := base64.StdEncoding.EncodeToString
-	return fmt.Sprintf(`{apiVersion: v1, kind: Secret, type: Opaque, metadata: {namespace: default, name: shop, labels: {%s: "true"}}, data: {login: %s, token: %s}}`,
+	return fmt.Sprintf(`{apiVersion: v1, kind: Secret, type: Opaque, metadata: {namespace: default, name: shop, labels: {%s: "true"}}, `+
+		`data: {login: %s, token: %s}}`,
 		filecopies.SourceLabel, encode([]byte(login)), encode([]byte(token)))
 }
 
@@ -263,7 +264,9 @@ func (r *repository) nodeState() map[string]any {
 	state := map[string]any{}
 	plane := apistore.TypedObjects[controlplanev1.KubeadmControlPlane](r.Store, controlplanev1.GroupVersion.WithKind(controlplanev1.KubeadmControlPlaneKind))[0]
 	_, hasStore := plane.Labels[filecopies.StoreLabel]
-	state["control plane"] = []any{r.withContents(plane.Spec.KubeadmConfigSpec), plane.Spec.Rollout, plane.Annotations[controlplanev1.SkipKubeProxyAnnotation], hasStore}
+	state["control plane"] = []any{
+		r.withContents(plane.Spec.KubeadmConfigSpec), plane.Spec.Rollout, plane.Annotations[controlplanev1.SkipKubeProxyAnnotation], hasStore,
+	}
 	for _, group := range apistore.TypedObjects[clusterv1.MachineDeployment](r.Store, clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind)) {
 		template := r.Store.Typed(r.providerObject(group.Spec.Template.Spec.Bootstrap.ConfigRef, group.Namespace).Unstructured).(*bootstrapv1.KubeadmConfigTemplate)
 		state["group "+group.Labels[clusterv1.ClusterTopologyMachineDeploymentNameLabel]] = r.withContents(template.Spec.Template.Spec)
