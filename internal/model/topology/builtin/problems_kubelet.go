@@ -3,6 +3,8 @@
 package builtin
 
 import (
+	"strings"
+
 	"github.com/slipway-project/slipway/internal/model/bootstrap/configs"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
 )
@@ -11,7 +13,10 @@ import (
 func (c *checker) checkKubelet(flags map[string]string) {
 	const variable = "kubeletConfig"
 	config, _ := c.values[variable].(map[string]any)
-	kubelet := configs.Kubelet{Version: c.version, Config: config, Flags: flags, Domain: c.domain, OnHosts: c.class == Hosts}
+	kubelet := configs.Kubelet{Version: c.version, Config: config, Flags: map[string]string{}, Domain: c.domain, OnHosts: c.class == Hosts}
+	for name, value := range flags {
+		kubelet.Flags[strings.ReplaceAll(name, "_", "-")] = value // as the kubelet reads it
+	}
 	kubelet.HasDropIns = c.files.hasBelow("/etc/kubernetes/kubelet.conf.d")
 	isValid := true
 	for _, finding := range kubelet.Check() {
