@@ -47,9 +47,11 @@ func TestProduction(t *testing.T) {
 }
 
 // testAllChecksPass names the checks of add-ons and policies, because slipway check also succeeds if a cluster has none of them.
-func (w *workloadCluster) testAllChecksPass(t *testing.T) {
+func (w *workloadCluster) testAllChecksPass(t *testing.T) { w.expectChecksPass(t, "load-balancer") }
+
+func (w *workloadCluster) expectChecksPass(t *testing.T, further ...string) {
 	results := w.check(t, "4m", 0)
-	for _, name := range strings.Fields("pods logs exec network service dns policy volume load-balancer metrics cleanup") {
+	for _, name := range append(strings.Fields("pods logs exec network service dns policy volume metrics cleanup"), further...) {
 		if results[name].Status != clustercheck.Passed {
 			t.Errorf("the check %s has the result %+v", name, results[name])
 		}

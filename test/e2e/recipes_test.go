@@ -43,7 +43,7 @@ func (v *variablesTest) testAuditAndPodSecurity(t *testing.T, e edition) {
 
 // testAddonsUnderPodSecurity needs a node that has joined under the recipe, because admission looks only at new Pods.
 func (v *variablesTest) testAddonsUnderPodSecurity(t *testing.T, _ edition) {
-	v.w.testAllChecksPass(t)
+	v.w.expectChecksPass(t) // the application has the load balancer's only address
 	events := v.w.kubectl("", "get", "events", "-A", "--field-selector=reason=FailedCreate,metadata.namespace!=default")
 	if events.exitCode != 0 || strings.Contains(events.stdout, "PodSecurity") {
 		t.Errorf("Pods of add-ons were refused: %s", events)
