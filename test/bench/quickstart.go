@@ -62,7 +62,7 @@ func (b *benchmark) measureQuickstart(ctx context.Context) (string, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer os.Remove(file)
+		defer func() { _ = os.Remove(file) }()
 		return b.measureCreation(ctx, time.Now(), b.completedPhases, "apply", "-f", file, "--yes")
 	})
 	if err != nil {

@@ -21,10 +21,11 @@ import (
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 )
 
+// storeSecretType is the type of the Secret with the copies of the files that a Cluster takes from Secrets.
+const storeSecretType corev1.SecretType = "slipway.dev/file-store"
+
 const (
-	// storeSecretType is the type of the Secret with the copies of the files that a Cluster takes from Secrets.
-	storeSecretType corev1.SecretType = "slipway.dev/file-store"
-	saltKey                           = "salt"
+	saltKey = "salt"
 	// maxStoreBytes stays below the limit of the API server for a Secret.
 	maxStoreBytes = 1000 << 10
 )
