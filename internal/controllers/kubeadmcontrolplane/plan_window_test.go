@@ -17,6 +17,7 @@ import (
 
 func TestBetweenWindows(t *testing.T) {
 	plantest.BetweenWindows(t, Plan, func(s *Snapshot) (*windows.Gate, time.Time) { return &s.Gate, s.Now }, map[string]string{
+		"care_quota_too_low":         plantest.Held,
 		"config_and_template_change": plantest.Held,
 		"rollout_without_surge":      plantest.Held,
 		// The Machines get their condition UpToDate, and no successor.

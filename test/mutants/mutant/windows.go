@@ -8,7 +8,7 @@ var windowMutants = []Mutant{
 		Name: "window-gates-first-machine-only", Invariant: "no planned disruption starts outside a window", Seed: 10,
 		Description: "the rollout of a control plane ignores the end of the window once it has replaced a Machine",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_window.go",
-		Old:         "if slices.ContainsFunc(s.active, s.cannotWait) {",
-		New:         "if slices.ContainsFunc(s.active, s.cannotWait) || len(s.outdated)+len(s.staying) < len(s.active) {",
+		Old:         "slices.ContainsFunc(s.active, s.cannotWait) {",
+		New:         "slices.ContainsFunc(s.active, s.cannotWait) || len(s.outdated)+len(s.staying) < len(s.active) {",
 	},
 }
