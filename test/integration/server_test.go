@@ -25,6 +25,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
@@ -61,7 +62,7 @@ func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		scheme.AddToScheme, bootstrapv1.AddToScheme, clusterv1.AddToScheme, hostsv1.AddToScheme, apiextensionsv1.AddToScheme,
-		maintenancev1.AddToScheme, configv1.AddToScheme,
+		maintenancev1.AddToScheme, configv1.AddToScheme, controlplanev1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			panic(err)
