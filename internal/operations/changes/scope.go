@@ -58,7 +58,7 @@ func mayAffectOthers(result forecast.DryRunResult) bool {
 	return result.Before != nil && (clusterOf(object) == "" || mayBeShared(object))
 }
 
-// Clusters returns the clusters of the written objects, and those that use the written classes or files from the written Secrets.
+// Clusters returns the clusters of the written objects, and the clusters that use a written class or a file from a written Secret.
 func (p *Proposal) Clusters() (clusters []client.ObjectKey) {
 	add := func(namespace, name string) {
 		if key := (client.ObjectKey{Namespace: namespace, Name: name}); name != "" && !slices.Contains(clusters, key) {
