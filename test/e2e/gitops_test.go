@@ -80,9 +80,10 @@ func TestFromGit(t *testing.T) {
 		!strings.Contains(described, "storage, load-balancer, metrics") {
 		t.Errorf("an add-on is missing, or the Machines have changed from %s to %s", before, after)
 	}
-	var folder string
-	p.stage("HTTPS", func(*testing.T) { folder = p.followHTTPS("10.0.0.200", p.network.SecondVirtualIP()) })
-	p.stage("Gateway API", func(*testing.T) { p.followGatewayAPI(folder, p.network.SecondVirtualIP()) })
+	p.stage("HTTPS", func(*testing.T) { // its folder ends with it
+		folder := p.followHTTPS("10.0.0.200", p.network.SecondVirtualIP())
+		p.stage("Gateway API", func(*testing.T) { p.followGatewayAPI(folder, p.network.SecondVirtualIP()) })
+	})
 }
 
 func (p *hostPool) hostManifests(hosts []*testhosts.Host) string {
