@@ -188,16 +188,23 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	forecast.finishRollouts()
 	forecast.Warnings = append(forecast.Warnings, simulator.flagWarnings(options.DryRuns, clusters)...)
 	forecast.Warnings = simulator.withCanaryWarnings(forecast.Warnings, options.DryRuns)
-	forecast.rest.Losses = append(simulator.workerLosses(simulator.machineObjects()), forecast.rest.Losses...)
+	err = simulator.addRest(ctx, &forecast, options, had, clusters)
+	return forecast, err
+}
+
+// addRest adds the effects beyond machines: losses, settings, deletions and charts.
+func (s *Simulator) addRest(
+	ctx context.Context, forecast *ClassForecast, options ForecastOptions, had map[types.NamespacedName]*assets, clusters []types.NamespacedName,
+) error {
+	forecast.rest.Losses = append(s.workerLosses(s.machineObjects()), forecast.rest.Losses...)
 	forecast.rest.addSettings(ctx, options)
-	simulator.addShrinkage(&forecast.rest, had, options.DryRuns, forecast.Effects)
-	simulator.addSettingRemarks(&forecast.rest, options.DryRuns)
-	if err := simulator.addDeletions(ctx, &forecast.rest, options.Source); err != nil {
-		return forecast, err
+	s.addShrinkage(&forecast.rest, had, options.DryRuns, forecast.Effects)
+	s.addSettingRemarks(&forecast.rest, options.DryRuns)
+	if err := s.addDeletions(ctx, &forecast.rest, options.Source); err != nil {
+		return err
 	}
 	forecast.Changes = append(forecast.Changes, forecast.rest.Changes...)
-	err = simulator.forecastCharts(ctx, options, clusters, &forecast.rest)
-	return forecast, err
+	return s.forecastCharts(ctx, options, clusters, &forecast.rest)
 }
 
 // finishRollouts ends each rollout at the first Cluster that refuses the change, and collects their warnings.
