@@ -21,6 +21,8 @@ const (
 	maxContent = 10240
 	// A patch writes at most 64 KiB, which also hold the paths, JSON's escapes, and the files from other variables.
 	maxFiles, maxMachineContent = 50, 32 << 10
+	// maxSecretPaths leaves room for the first line of the marker, a file that lists these paths.
+	maxSecretPaths = maxContent - 240
 	// maxClusterContent leaves room in the annotation in which kubectl apply keeps a copy of the Cluster.
 	maxClusterContent = 160 << 10
 )
@@ -100,7 +102,7 @@ func (c *checker) checkFiles(controlPlane bool) {
 			seen[file.Path] = true
 		}
 	}
-	files, size := Files(c.values, controlPlane), 0
+	files, size, secretPaths := Files(c.values, controlPlane), 0, 0
 	if len(files) > maxFiles {
 		c.fail(files[0].Variable, "%s has %d files: use at most %d", c.part, len(files), maxFiles)
 		return
@@ -111,7 +113,12 @@ func (c *checker) checkFiles(controlPlane bool) {
 		}
 		if file.Content != nil {
 			size += len(*file.Content)
+		} else {
+			secretPaths += len(file.Path + "\n")
 		}
+	}
+	if secretPaths > maxSecretPaths {
+		c.fail(files[0].Variable, "the paths of the files from Secrets for %s have more than %d bytes together: shorten them", c.part, maxSecretPaths)
 	}
 	if size > maxMachineContent {
 		c.fail(files[0].Variable, "the contents for %s have more than %d KiB together: put the larger ones into a Secret", c.part, maxMachineContent>>10)
