@@ -97,6 +97,7 @@ func (h heal) complaint(since time.Time) string {
 	log := h.Aside().Run("journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=2000", fmt.Sprint("--since=@", since.Unix()), "--unit=kubelet")
 	for _, line := range slices.Backward(strings.Split(log, "\n")) {
 		if _, cause, found := strings.Cut(line, " err="); found && strings.Contains(line, testPod) {
+			cause = h.HideSecretFiles(cause)
 			return cause[:min(len(cause), 400)]
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
 // kubelet has the container of an earlier test Pod, and starts another for a valid manifest unless it is broken.
@@ -62,5 +63,15 @@ func TestPodMustStart(t *testing.T) {
 		if err := k.h.try("test-pod"); !strings.Contains(fmt.Sprint(err), want) || k.h.Has(testManifest) {
 			t.Errorf("got %v, want %q and no manifest", err, want)
 		}
+	}
+}
+
+func TestComplaintQuotesNoFileFromASecret(t *testing.T) {
+	k := &kubelet{h: newMachine(t)}
+	k.h.System = k
+	k.h.Store(protocol.MarkerFile, "A heading\n/etc/login")
+	k.h.Store("/etc/login", "runc")
+	if got := k.h.complaint(k.now); !strings.HasPrefix(got, `"[redacted]: not found"`) {
+		t.Errorf("got %q", got)
 	}
 }

@@ -10,18 +10,30 @@ import (
 // pieceLength is the length to which YAML's errors cut a value.
 const pieceLength = 7
 
+// shortestWord is the length of the shortest word that counts as a secret.
+const shortestWord = 4
+
 // shortWord matches the words that can be a password, and have no piece.
 var shortWord = regexp.MustCompile(`[^\s"'\x60\\,:=(){}\[\]]+`)
 
 // HideSecrets removes the content of files from the messages of a program, which may quote any part of them. It hides each piece and each
-// short word that a message has in common with such a file, unless the public text has it too.
+// short word that a message has in common with such a file, unless the public text has it too. Redact runs first, because its patterns would miss
+// a token of which a piece is hidden, or the word before it.
 func HideSecrets(messages string, contents []string, public string) string {
+	if len(contents) == 0 {
+		return messages
+	}
+	return hideCommon(Redact(messages), contents, public, func(int, int) bool { return true })
+}
+
+// hideCommon offers each stretch of common pieces and short words to the function hides.
+func hideCommon(messages string, contents []string, public string, hides func(from, to int) bool) string {
 	if len(contents) == 0 {
 		return messages
 	}
 	secret := map[string]bool{}
 	eachPart(messages, func(part string, _ int) { secret[part] = false })
-	eachPart(public, func(part string, _ int) { delete(secret, part) })
+	eachPart(public+"\n"+Redacted, func(part string, _ int) { delete(secret, part) })
 	eachPart(strings.Join(contents, "\n"), func(part string, _ int) {
 		if _, quoted := secret[part]; quoted {
 			secret[part] = true
@@ -34,11 +46,14 @@ func HideSecrets(messages string, contents []string, public string) string {
 		}
 	})
 	var kept strings.Builder
-	for i := range len(messages) {
-		if !hidden[i] {
-			kept.WriteByte(messages[i])
-		} else if i == 0 || !hidden[i-1] {
-			kept.WriteString("[redacted]")
+	for from, to := 0, 0; from < len(messages); from = to {
+		for to < len(messages) && hidden[to] == hidden[from] {
+			to++
+		}
+		if hidden[from] && hides(from, to) {
+			kept.WriteString(Redacted)
+		} else {
+			kept.WriteString(messages[from:to])
 		}
 	}
 	return strings.ToValidUTF8(kept.String(), "")
@@ -52,7 +67,7 @@ func eachPart(text string, visit func(part string, at int)) {
 		}
 	}
 	for _, word := range shortWord.FindAllStringIndex(text, -1) {
-		if length := word[1] - word[0]; length >= 4 && length < pieceLength {
+		if length := word[1] - word[0]; length >= shortestWord && length < pieceLength {
 			visit(text[word[0]:word[1]], word[0])
 		}
 	}

@@ -15,6 +15,10 @@ const (
 // KernelRecord has the state of the kernel from before KernelFiles took effect.
 const KernelRecord = "/var/lib/slipway/host/kernel.json"
 
+// SecretsRecord has the contents that updates have given to files from Secrets or taken from them, one in each line, in base64. Journals
+// can quote a file long after a rollback or a change.
+const SecretsRecord = "/var/lib/slipway/host/secret-files"
+
 // KernelFiles are the only files whose content the agent applies to the kernel.
 var KernelFiles = []string{ModulesFile, SysctlFile}
 

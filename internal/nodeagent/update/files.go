@@ -106,6 +106,7 @@ func (u *update) markUnedited(path string) {
 
 // writeFiles returns a removed file to the state of the image or the host.
 func (u *update) writeFiles() {
+	u.recordSecrets()
 	touched := slices.Concat(u.Written, u.Removed)
 	for _, path := range append(slices.Clone(touched), kubeletDefaults) {
 		u.save(u.resolve(path))

@@ -92,7 +92,7 @@ func readOne(ctx context.Context, node access.Node, request Request, source stri
 		return Part{}, err
 	}
 	part := parse(source, output.String(), lines, room)
-	if source != Bootstrap || len(part.Text) == 0 {
+	if len(part.Text) == 0 {
 		return part, nil
 	}
 	return withoutSecretFiles(ctx, node, part, room)
@@ -104,7 +104,11 @@ func withoutSecretFiles(ctx context.Context, node access.Node, part Part, room i
 	if err := node.Run(ctx, cloudconfig.SecretFilesScript, nil, &access.LimitedWriter{To: &files, Room: 16 << 20}); err != nil {
 		return Part{}, err
 	}
-	text, grown := LastBytes(cloudconfig.HideSecretFiles(string(part.Text), files.String()), room)
+	hide := cloudconfig.HideQuotedFiles
+	if part.Source == Bootstrap {
+		hide = cloudconfig.HideSecretFiles
+	}
+	text, grown := LastBytes(hide(string(part.Text), files.String()), room)
 	part.Text, part.Cut = []byte(text), part.Cut || grown
 	return part, nil
 }

@@ -58,8 +58,8 @@ func TestProblemsOfAddedVariables(t *testing.T) {
 		{Hosts, files("files", 1, 10241), "", "limit for this content is 10240"},
 		{Hosts, `files: [{path: /a, content: "{{` + strings.Repeat("x", 7679) + `"}]`, "", "limit for this content is 7680"},
 		{Hosts, files("files", 2, 10240), files("groupFiles", 2, 10240), "32 KiB"},
-		{Hosts, secretFiles(25), "", ""},
-		{Hosts, secretFiles(26), "", "more than 10000 bytes"},
+		{Hosts, "", secretFiles(25), ""},
+		{Hosts, "", secretFiles(26), "more than 10000 bytes"},
 		{Hosts, files("files", 50, 1), files("groupFiles", 1, 1), "at most 50"},
 		{Hosts, `sysctls: {vm.max_map_count: 262144, net.ipv4.ip_forward: 1, net.ipv4.tcp_rmem: "1 2 3"}, kernelModules: [ip_vs, dm-crypt]`, "", ""},
 		{Hosts, `sysctls: {net.ipv4.ip_forward: 0}`, "", "needs net.ipv4.ip_forward = 1"},
@@ -101,5 +101,5 @@ func secretFiles(count int) string {
 	for i := range count {
 		items = append(items, fmt.Sprintf("{path: /%0200d/%0197d, secret: {name: s, key: k}}", 0, i))
 	}
-	return "files: [" + strings.Join(items, ", ") + "]"
+	return "groupFiles: [" + strings.Join(items, ", ") + "]"
 }
