@@ -26,7 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 )
 
-// Level is the urgency of a finding. Each one except Planned has an alert.
+// Level is the urgency of a finding. Each one except Doubt and Planned has an alert.
 type Level string
 
 const (
@@ -38,6 +38,8 @@ const (
 	Stalled Level = "stalled"
 	// Warning is trouble ahead.
 	Warning Level = "warning"
+	// Doubt is a warning that may be wrong. A user could not end its alert, so it has none.
+	Doubt Level = "doubt"
 	// Planned is a normal step, a maintenance, or a wait for a window.
 	Planned Level = "planned"
 )
@@ -108,6 +110,7 @@ func Findings(tree clustertree.Tree, start clustertree.Object) (list []Finding) 
 			add(Warning, p)
 		}
 	}
+	add(Doubt, doubtfulFlags(tree, start)...)
 	return list
 }
 

@@ -27,7 +27,7 @@ func doubtfulFlags(tree clustertree.Tree, object clustertree.Object) (warnings [
 		}
 		if doubts := bootstrap.DoubtfulFlags(config.Unstructured, version); len(doubts) > 0 {
 			condition := conditions.False("FlagsUnderstood", "DoubtfulFlag", plan.JoinFirst(doubts, 3, "; "))
-			warnings = append(warnings, Problem{Object: clustertree.Of(config), Condition: condition, NeedsAction: true})
+			warnings = append(warnings, Problem{Object: clustertree.Of(config), Condition: condition})
 		}
 	}
 	if tree.ControlPlane != nil && (isCluster || (analysis{tree}).isControlPlane(object)) {

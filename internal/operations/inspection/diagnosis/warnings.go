@@ -26,7 +26,7 @@ func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	warnings = slices.Concat(warnings, settingWarnings(tree, object), refusedServices(object), hostWarnings(tree, object))
 	warnings = append(warnings, having(object, metav1.ConditionTrue, clusterv1.FieldsIgnoredCondition)...)
 	warnings = append(warnings, having(object, metav1.ConditionFalse, etcdv1.EtcdSnapshotCurrentCondition, storagev1.VolumeBackupsCurrentCondition)...)
-	return slices.Concat(warnings, invalidStrategies(tree, object), mistypedSettings(tree, object), doubtfulFlags(tree, object), failedDeliveries(tree, object))
+	return slices.Concat(warnings, invalidStrategies(tree, object), mistypedSettings(tree, object), failedDeliveries(tree, object))
 }
 
 // having returns a problem that needs action for each of the conditions that has the status.

@@ -63,7 +63,7 @@ func (c *Collector) Collect(to chan<- prometheus.Metric) {
 	now := c.Now()
 	for key, last := range c.known {
 		for _, f := range last.findings {
-			if level := f.LevelAt(now); level != diagnosis.Planned {
+			if level := f.LevelAt(now); level != diagnosis.Planned && level != diagnosis.Doubt {
 				to <- prometheus.MustNewConstMetric(metric, prometheus.GaugeValue, 1,
 					key.Namespace, key.Name, string(level), f.String(), f.Condition.Type, f.Condition.Reason)
 			}

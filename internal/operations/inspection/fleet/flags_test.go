@@ -12,15 +12,20 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
 
-func TestADoubtfulFlagIsAWarning(t *testing.T) {
+func TestADoubtfulFlagIsAWarningWithoutAnAlert(t *testing.T) {
 	v := threeHosts(t)
 	v.edit("KubeadmControlPlane/demo", func(object *unstructured.Unstructured) {
 		_ = unstructured.SetNestedField(object.Object, "v1.37.3", "spec", "version")
 		flags := []any{map[string]any{"name": "event-ttl", "value": "hush"}}
 		_ = unstructured.SetNestedSlice(object.Object, flags, "spec", "kubeadmConfigSpec", "clusterConfiguration", "apiServer", "extraArgs")
 	})
-	v.expectTrouble(diagnosis.Warning)
-	why := v.why()
+	why, page := v.why(), v.fleet.Summaries()[v.key.String()]
+	if levels := v.levels(v.collector()); len(levels) > 0 || len(why.Findings) != 1 || why.Findings[0].NeedsAction {
+		t.Errorf("the levels of alerts are %v, and the findings %+v", levels, why.Findings)
+	}
+	if !strings.Contains(v.listed(), "event-ttl") || page.Tone != Warn {
+		t.Errorf("list: %q\npage: %+v", v.listed(), page)
+	}
 	if text := fmt.Sprint(why.Warnings); !why.Ready || !strings.Contains(text, "event-ttl: the value must be a time") || strings.Contains(text, "hush") {
 		t.Errorf("got %+v", why)
 	}
