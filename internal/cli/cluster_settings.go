@@ -85,7 +85,7 @@ func (t *tool) convertSettings(ctx context.Context, flags convertFlags, name str
 		if planned, err = converter.Run(ctx, flags.timeout, say); err != nil {
 			return err
 		}
-		say(fmt.Sprintf("Cluster %s follows its ClusterSettings. Keep them in your files, and apply no earlier manifest that has these annotations.", key))
+		say(planned.Result())
 	}
 	return cmp.Or(printObjects(t.out, flags.output, planned.Objects), planned.Refusal())
 }

@@ -63,6 +63,9 @@ func TestPlan(t *testing.T) {
 			if lines := strings.Join(c.Lines(), "\n"); err != nil || written != test.write || !strings.Contains(lines, test.line) {
 				t.Errorf("got %q, the write %s, %v", lines, written, err)
 			}
+			if got := c.Result(); strings.Contains(got, "take precedence: slipway.dev/") != (len(c.Kept) > 0) {
+				t.Errorf("with the kept annotations %v: %s", c.Kept, got)
+			}
 		})
 	}
 }

@@ -30,6 +30,19 @@ func (c Conversion) Lines() (lines []string) {
 	return lines
 }
 
+// Result describes the cluster after Run.
+func (c Conversion) Result() string {
+	follows := fmt.Sprintf("Cluster %s/%s follows its ClusterSettings", c.tree.Cluster.Namespace, c.tree.Cluster.Name)
+	var kept []string
+	for _, o := range c.Kept {
+		kept = append(kept, o.Name)
+	}
+	if len(kept) > 0 {
+		follows += " only in part, because these annotations stay and take precedence: " + strings.Join(kept, ", ")
+	}
+	return follows + ". Keep the ClusterSettings in your files, and apply no earlier manifest that has the converted annotations."
+}
+
 // Warnings name the files whose next apply would undo the conversion.
 func (c Conversion) Warnings() (warnings []string) {
 	if _, refused := toolOf(c.edit.live); c.edit.live != nil && !refused {
