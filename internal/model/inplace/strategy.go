@@ -76,7 +76,8 @@ func HowToChoose(owner metav1.Object, strategy Strategy) string {
 	case setting.Annotated:
 		return annotation
 	case strings.HasPrefix(setting.Source, configv1.ClusterSettingsKind+"/"):
-		return fmt.Sprintf("%s: %s in %s", effective.Strategy, strategy, setting.Source)
+		return fmt.Sprintf("%s: %s in %s (if other clusters share it: in ClusterSettings of this cluster alone, with a higher priority)",
+			effective.Strategy, strategy, setting.Source)
 	}
-	return fmt.Sprintf("%s: %s in ClusterSettings (without them: %s)", effective.Strategy, strategy, annotation)
+	return fmt.Sprintf("%s: %s in ClusterSettings of this cluster alone (without them: %s)", effective.Strategy, strategy, annotation)
 }

@@ -178,11 +178,13 @@ func (r *run) useCluster(ctx context.Context) []Result {
 
 // howToSelect continues a sentence that ends with "with". The command would override a file.
 func (r *run) howToSelect(addon string) string {
-	field, value := effective.Addons, addon+" in "+effective.Addons+" of "
+	// A list replaces the one of the class or of other settings, so it needs the present add-ons too.
+	list := slices.DeleteFunc(slices.Clone(addons.Optional), func(name string) bool { return name != addon && !addons.Selected(r.cluster, name) })
+	field, value := effective.Addons, effective.Addons+": ["+strings.Join(list, ", ")+"] in "
 	if addon == addons.Policies {
 		field, value = effective.Policies, effective.Policies+": true in "
 	}
-	if place := settings.PlaceOf(r.cluster, field); place != "" {
+	if place := settings.PlaceOf(nil, r.cluster, field); place != "" {
 		return " " + value + place
 	}
 	return ": " + r.command("slipway addons enable %s%s") + " " + addon

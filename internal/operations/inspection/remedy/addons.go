@@ -69,17 +69,19 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 func AddonNotes(cluster metav1.Object) (notes []string) {
 	report := addons.ReportOf(cluster)
 	for _, name := range report.In(addons.Lacking) {
-		if entry := report.Addons[name]; name == addons.Encryption && !entry.NoImage {
-			notes = append(notes, "The encryption of the Pod network is not complete: "+entry.Detail+". It continues when that is corrected.")
-			continue
-		}
-		// Apart from images, the command can only give addresses, and would override the file with them.
-		if entry := report.Addons[name]; !entry.NoImage && effective.Of(cluster).Addons.IsSet() && !effective.Of(cluster).Addons.Annotated {
-			notes = append(notes, fmt.Sprintf("The add-on %s is not installed: %s.", name, entry.Detail))
-			continue
-		}
+		entry, given := report.Addons[name], effective.Of(cluster)
+		note := fmt.Sprintf("The add-on %s is not installed: %s.", name, entry.Detail)
 		command := shell.Command("slipway addons enable %s %s%s", cluster.GetName(), name, operations.NamespaceFlag(cluster.GetNamespace()))
-		notes = append(notes, fmt.Sprintf("The add-on %s is not installed: %s. Install it with: %s", name, report.Addons[name].Detail, command))
+		// Apart from images, the command can only give addresses, and would override a file with them. For a file, the detail has the step.
+		switch {
+		case entry.NoImage:
+			note += " Install it with: " + command
+		case name == addons.Encryption:
+			note = "The encryption of the Pod network is not complete: " + entry.Detail + ". It continues when that is corrected."
+		case given.Addresses.Annotated, given.Addons.Annotated && !given.Addresses.IsSet():
+			note += " To give it free addresses with a command: " + command + " --load-balancer-addresses FIRST-LAST"
+		}
+		notes = append(notes, note)
 	}
 	return notes
 }

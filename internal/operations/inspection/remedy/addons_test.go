@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/objects/conditions"
+	"github.com/slipway-project/slipway/internal/model/objects/keys"
 	"github.com/slipway-project/slipway/internal/operations/inspection/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inspection/diagnosis"
 )
@@ -74,6 +75,27 @@ func TestOnlyMissingImagesOfEncryptionAreDelivered(t *testing.T) {
 		cluster.Annotations[addons.ReportAnnotation] = addons.Report{Request: addons.RequestOf(cluster), Addons: entries}.Encode()
 		if notes := AddonNotes(cluster); len(notes) != 1 || strings.Contains(notes[0], "slipway addons enable") != noImage {
 			t.Errorf("without an image: %t, notes: %q", noImage, notes)
+		}
+	}
+}
+
+func TestTheCommandForALoadBalancerGivesAddresses(t *testing.T) {
+	const selected, addresses = "addons=load-balancer ClusterSettings/a\n", "loadBalancer.addresses=10.0.0.1 ClusterSettings/a\n"
+	for _, test := range []struct {
+		annotations map[string]string
+		hasCommand  bool
+	}{
+		{map[string]string{addons.SelectionAnnotation: addons.LoadBalancer}, true},
+		{map[string]string{keys.AppliedAnnotation: selected, addons.AddressesAnnotation: "wrong"}, true},
+		{map[string]string{keys.AppliedAnnotation: selected}, false},
+		{map[string]string{keys.AppliedAnnotation: addresses, addons.SelectionAnnotation: addons.LoadBalancer}, false},
+	} {
+		cluster := &metav1.ObjectMeta{Name: "demo", Annotations: test.annotations}
+		entries := map[string]addons.Entry{addons.LoadBalancer: {State: addons.Lacking}}
+		cluster.Annotations[addons.ReportAnnotation] = addons.Report{Request: addons.RequestOf(cluster), Addons: entries}.Encode()
+		notes := strings.Join(AddonNotes(cluster), "\n")
+		if notes == "" || strings.Contains(notes, "addons enable") != test.hasCommand || strings.Contains(notes, "--load-balancer-addresses") != test.hasCommand {
+			t.Errorf("%v: got %q", test.annotations, notes)
 		}
 	}
 }

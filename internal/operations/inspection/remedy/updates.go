@@ -99,7 +99,7 @@ func (a Advisor) chooseStrategy(object clustertree.Object, strategy inplace.Stra
 	if a.Tree.Cluster == nil || effective.Of(a.userManagedObject(object)).UpdateStrategy.Annotated {
 		return []Suggestion{command}
 	}
-	if place := settings.PlaceOf(a.Tree.Cluster, effective.Strategy); place != "" {
+	if place := settings.PlaceOf(a.Tree.Settings, a.Tree.Cluster, effective.Strategy); place != "" {
 		return []Suggestion{advice("set " + effective.Strategy + ": " + string(strategy) + " in " + place + ", and apply the file; or override the file:"), command}
 	}
 	return []Suggestion{command}

@@ -40,7 +40,7 @@ func TestRolloutMustBePossible(t *testing.T) {
 		{"", builtin.Containers, `of Cluster home, add {name: engineSocket, value: "/run/test.sock"} to spec.topology.variables`},
 		{"", builtin.ContainersV1, "change its class to slipway-containers-v2, add {name: engineSocket"},
 		{`slipway.dev/applied-settings: "updateStrategy=InPlaceOnly ClusterSettings/all\n"`, builtin.Containers,
-			"allow that with updateStrategy: InPlaceIfPossible in ClusterSettings/all"},
+			"allow that with updateStrategy: InPlaceIfPossible in ClusterSettings/all (if other clusters share it"},
 	} {
 		w := newWorld(t)
 		w.cluster.Spec.Topology.ClassRef.Name = test.class
