@@ -292,6 +292,9 @@ func scaleDown(s *state) *plan.Decision {
 	if hold := holdForWindow(s, s.Gate); hold != nil && surplus == 0 {
 		return hold
 	}
+	if refusal := refuseSettings(s.asRunning()); refusal != nil && surplus == 0 { // its successor would be refused
+		return refusal
+	}
 	if decision := moveLeader(s, machine); decision != nil {
 		return decision
 	}

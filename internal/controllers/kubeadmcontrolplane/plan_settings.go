@@ -3,6 +3,7 @@
 package kubeadmcontrolplane
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
@@ -39,8 +40,13 @@ func refuseInvalidJoins(s *state, decision plan.Decision) plan.Decision {
 	if len(s.active) < s.replicas {
 		s = s.asRunning()
 	}
+	return *cmp.Or(refuseSettings(s), &decision)
+}
+
+// refuseSettings returns nil if a Machine of an initialized control plane can get the settings.
+func refuseSettings(s *state) *plan.Decision {
 	if problem := settingsProblem(s, bootstrap.JoinControlPlane); problem != nil {
-		return plan.Block("InvalidSpec", problem.Error())
+		return new(plan.Block("InvalidSpec", problem.Error()))
 	}
-	return decision
+	return nil
 }

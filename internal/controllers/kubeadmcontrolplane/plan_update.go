@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/etcd/restore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
@@ -154,10 +153,7 @@ func refuseUpdate(s *state, machine *machineState) *plan.Decision {
 	case way.HasFailed():
 		return new(route.Report(machine.Machine))
 	}
-	if problem := settingsProblem(s, bootstrap.JoinControlPlane); problem != nil {
-		return new(plan.Block("InvalidSpec", problem.Error()))
-	}
-	return nil
+	return refuseSettings(s)
 }
 
 // restartBlockers returns the reasons why the components of a Machine must not stop now. Outdated Machines need not be healthy, because

@@ -3,6 +3,7 @@
 package kubeadmcontrolplane
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -17,7 +18,10 @@ func holdForWindow(s *state, gate windows.Gate) *plan.Decision {
 	if gate.WithoutRefusal == nil && slices.ContainsFunc(s.active, s.cannotWait) { // no urgency gives a permission
 		return nil
 	}
-	return gate.Hold()
+	if hold := gate.Hold(); hold != nil {
+		return cmp.Or(refuseSettings(s), hold)
+	}
+	return nil
 }
 
 // cannotWait reports whether an outdated Machine passes a closed gate: a failed update has left it broken, or its certificates expire soon.

@@ -17,7 +17,6 @@ import (
 
 func TestBetweenWindows(t *testing.T) {
 	plantest.BetweenWindows(t, Plan, func(s *Snapshot) (*windows.Gate, time.Time) { return &s.Gate, s.Now }, map[string]string{
-		"care_quota_too_low":         plantest.Held,
 		"config_and_template_change": plantest.Held,
 		"rollout_without_surge":      plantest.Held,
 		// The Machines get their condition UpToDate, and no successor.
@@ -26,6 +25,18 @@ func TestBetweenWindows(t *testing.T) {
 		"rollout_after_moved":    "Acting UpdatingMachines",
 		"rollout_surge":          "Acting UpdatingMachines",
 	})
+}
+
+func TestNoMachineIsDeletedForASuccessorThatWouldBeRefused(t *testing.T) {
+	for _, closed := range []bool{false, true} {
+		s := plantest.Load[Snapshot](t, "care_quota_too_low")
+		s.Gate = windows.Gate{Closed: closed, Opens: s.Now.Add(time.Hour)}
+		withoutSurge := newState(s)
+		withoutSurge.maxSurge = 0
+		if got := decideMachines(withoutSurge); got.Outcome.Reason != "InvalidSpec" || len(got.Actions) > 0 {
+			t.Errorf("closed %t: %s %v", closed, got.Outcome, got.Actions)
+		}
+	}
 }
 
 func TestOnlyNearlyExpiredCertificatesPassTheGate(t *testing.T) {
