@@ -128,6 +128,9 @@ func (k Kubelet) owned() map[string]ownedField {
 // addedFields has the minor version that has brought a field, since the oldest version that package rules knows.
 var addedFields = map[string]uint{"tlsCurvePreferences": 36, "memoryReservationPolicy": 36, "defaultPodSysctls": 37}
 
+// switchedOff are the fields of the drop-ins of packages nodeimage and nodeagent/jobs. The model may not import those, so a test compares them.
+var switchedOff = []string{"failCgroupV1", "failSwapOn"}
+
 func (k Kubelet) withoutEffect(field string) string {
 	value, _ := k.value(field)
 	_, overridden := k.Flags[flagOf(field)]
@@ -137,7 +140,9 @@ func (k Kubelet) withoutEffect(field string) string {
 		return "the flag " + flagOf(field) + " of kubeletFlags overrides it: remove one"
 	case err == nil && parsed.Minor() < addedFields[field]:
 		return fmt.Sprintf("it has no effect before Kubernetes 1.%d", addedFields[field])
-	case field == "failSwapOn" && value == true:
+	case field == "failCgroupV1" && value == true && k.OnHosts:
+		return "Slipway's own file in /etc/kubernetes/kubelet.conf.d overrides it on each Host that ignores the check of cgroup v2: remove the field"
+	case slices.Contains(switchedOff, field) && value == true:
 		return "Slipway's own file in /etc/kubernetes/kubelet.conf.d overrides it: remove the field"
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -136,6 +137,29 @@ func TestKubelet(t *testing.T) {
 	check(future, `ofTheFuture: true`, "warns: no such field")
 	check(future, `topologyManagerPolicy: of-the-future, featureGates: {OfTheFuture: true}`, "warns: one of")
 	check(future, `maxpods: 1`, "did you mean maxPods?")
+}
+
+func TestEachFieldOfOurDropInsWarns(t *testing.T) {
+	// In the agent's source, a line of the drop-in is in the constant or is appended to it.
+	dropIn := regexp.MustCompile("(?s)kind: KubeletConfiguration\n[^`]*|kubelet \\+= \"[^\n]*")
+	setting := regexp.MustCompile(`(\w+): (\w*)`)
+	for file, onHosts := range map[string]bool{"nodeimage/files/kubelet.conf": false, "nodeagent/jobs/units.go": true} {
+		text, err := os.ReadFile("../../../" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var fields []string
+		for _, found := range setting.FindAllStringSubmatch(strings.Join(dropIn.FindAllString(string(text), -1), "\n"), -1) {
+			if field := found[1]; field != "kind" {
+				fields = append(fields, field)
+				expect(t, field, Kubelet{Version: known, Config: configOf(t, field+": true"), OnHosts: onHosts}.Check(), "warns: overrides")
+				expect(t, found[0], Kubelet{Version: known, Config: configOf(t, found[0]), OnHosts: onHosts}.Check(), "")
+			}
+		}
+		if slices.Sort(fields); !slices.Equal(fields, switchedOff) {
+			t.Errorf("%s sets %v, and switchedOff has %v", file, fields, switchedOff)
+		}
+	}
 }
 
 func TestListedFieldsAndFlagsExist(t *testing.T) {
