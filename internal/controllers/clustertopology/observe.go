@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
@@ -56,8 +55,8 @@ type Snapshot struct {
 	Workers []Workers
 	// OtherWorkers belong to the Cluster, but not to its topology.
 	OtherWorkers []Workers
-	// RefusingHosts do not allow files; see gates.RefusingHosts.
-	RefusingHosts map[string][]string `json:",omitempty"`
+	// Refusing has the parts of the Cluster with Hosts that do not allow files, by their keys in gates.Parts.
+	Refusing map[string]Refusing `json:",omitempty"`
 	// HealthChecks are the MachineHealthChecks of the topology.
 	HealthChecks []*clusterv1.MachineHealthCheck
 	// Replaced are the templates of machines, and bootstrap configurations of pools, that this controller created and no longer uses.
@@ -115,11 +114,6 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			snapshot.CommitEnds = ends
 		}
 	}
-	if cluster.Spec.InfrastructureRef.Kind == hostsv1.HostClusterKind {
-		if snapshot.RefusingHosts, err = gates.RefusingHosts(ctx, reader, cluster); err != nil {
-			return snapshot, err
-		}
-	}
 	o := &observer{ctx: ctx, reader: reader, snapshot: &snapshot}
 	return snapshot, o.observeAll()
 }
@@ -150,6 +144,7 @@ func (o *observer) observeAll() error {
 	o.used = topology.TemplatesOf(o.snapshot.Class)
 	for _, observe := range []func() error{
 		o.observeControlPlane, o.observeWorkers, o.observePoolKinds, o.observeHealthChecks, o.observeReplaced, o.observeUsedTemplates, o.observeFiles,
+		o.observePermission,
 	} {
 		if err := observe(); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
@@ -16,11 +17,20 @@ import (
 
 // filesRefusal names the Hosts whose machines would get new files, and that do not allow it; empty if there are none. The owners of the
 // Machines and the provider would refuse too, but each for its part, while the other parts change.
+//
+// A return to the files that a Machine of the part still has passes, because a refusal would keep the undone files in the templates. The gate
+// of the owner holds the Machines that have changed already.
 func (c *changes) filesRefusal(wanted topology.Objects) string {
 	var names []string
 	check := func(part string, existing *contract.Object, next *unstructured.Unstructured) {
-		if len(c.RefusingHosts[part]) > 0 && existing != nil && nodefiles.Brings(nodefiles.In(existing.Unstructured), nodefiles.In(next)) {
-			names = append(names, c.RefusingHosts[part]...)
+		refusing := c.Refusing[part]
+		if len(refusing.Hosts) == 0 || existing == nil {
+			return
+		}
+		files := nodefiles.In(next)
+		suffices := func(has []bootstrapv1.File) bool { return !nodefiles.Brings(has, files) }
+		if !suffices(nodefiles.In(existing.Unstructured)) && !slices.ContainsFunc(refusing.Running, suffices) {
+			names = append(names, refusing.Hosts...)
 		}
 	}
 	check("", c.ControlPlane, wanted.ControlPlane)

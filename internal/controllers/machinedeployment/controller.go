@@ -32,6 +32,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineDeploymentStatus]
 			gates.SettingsInput(deploymentsOfCluster),
 			gates.HostsInput(deploymentsOfCluster),
 			gates.TemplatesInput(),
+			gates.MachineTemplatesInput(),
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),

@@ -6,9 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
@@ -20,7 +23,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
+	"github.com/slipway-project/slipway/internal/model/safety/windows"
 )
 
 // HostsInput reconciles the keys of a Cluster when one of its Hosts comes, goes or changes its permission for files. ofCluster is nil for
@@ -46,7 +51,12 @@ func TemplatesInput() engine.Input {
 	return engine.WatchesContract(templateRole, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil })
 }
 
-const templateRole = "BootstrapConfigTemplate"
+// MachineTemplatesInput is the same for the templates of machines, which ForRollout reads.
+func MachineTemplatesInput() engine.Input {
+	return engine.WatchesContract(machineTemplateRole, func(context.Context, engine.Reader, client.Object) []engine.Key { return nil })
+}
+
+const templateRole, machineTemplateRole = "BootstrapConfigTemplate", "InfraMachineTemplate"
 
 // NeedsFiles reports whether the next Machine of a KubeadmControlPlane or a MachineDeployment needs a Host that allows files.
 func NeedsFiles(ctx context.Context, reader engine.Reader, owner client.Object) (bool, error) {
@@ -68,11 +78,17 @@ func NeedsFiles(ctx context.Context, reader engine.Reader, owner client.Object) 
 	return false, nil
 }
 
-// RefusingHosts returns the Hosts that do not allow files, by the name of the MachineDeployment in the labels of their Machines. The empty
-// name is the control plane.
-func RefusingHosts(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) (map[string][]string, error) {
+// Parts are the Hosts of a namespace and the Machines of a Cluster, which belong to the cache.
+type Parts struct {
+	Hosts []hostsv1.Host
+	// Machines are listed by the name of the MachineDeployment in their labels. The empty name is the control plane.
+	Machines map[string][]*clusterv1.Machine
+}
+
+// ReadParts returns nothing in an installation without Hosts.
+func ReadParts(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) (Parts, error) {
 	if !engine.IsWatched(reader, hosts.HostKind.GroupKind()) {
-		return nil, nil
+		return Parts{}, nil
 	}
 	all, list := &hostsv1.HostList{}, &clusterv1.MachineList{}
 	err := reader.List(ctx, all, client.InNamespace(cluster.Namespace), client.UnsafeDisableDeepCopy)
@@ -80,9 +96,9 @@ func RefusingHosts(ctx context.Context, reader engine.Reader, cluster *clusterv1
 		err = reader.List(ctx, list, client.InNamespace(cluster.Namespace), indexes.ForCluster(cluster.Name), client.UnsafeDisableDeepCopy)
 	}
 	if err != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) { // as in Policies
-		return nil, fmt.Errorf("list Hosts and Machines: %w", err)
+		return Parts{}, fmt.Errorf("list Hosts and Machines: %w", err)
 	}
-	parts, refusing := map[string][]*clusterv1.Machine{}, map[string][]string{}
+	parts := map[string][]*clusterv1.Machine{}
 	for i := range list.Items {
 		machine := &list.Items[i]
 		switch name := machine.Labels[clusterv1.MachineDeploymentNameLabel]; {
@@ -93,24 +109,58 @@ func RefusingHosts(ctx context.Context, reader engine.Reader, cluster *clusterv1
 			parts[name] = append(parts[name], machine)
 		}
 	}
-	for name, members := range parts {
-		refusing[name] = hosts.RefusingFiles(all.Items, members)
-	}
-	return refusing, nil
+	return Parts{Hosts: all.Items, Machines: parts}, nil
 }
 
-// filesRefusal explains why an owner must start no replacement: the successor of one of its Machines could not have that Machine's Host.
-func filesRefusal(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster, owner client.Object) (string, error) {
+// sparesRecheck finds a changed spare Host, which belongs to no Cluster and so wakes none.
+const sparesRecheck = 15 * time.Second
+
+// withFiles closes the gate if an owner must start no replacement, because a successor would find only Hosts that refuse its files.
+func withFiles(ctx context.Context, reader engine.Reader, gate windows.Gate, cluster *clusterv1.Cluster, owner client.Object) (windows.Gate, error) {
 	if needed, err := NeedsFiles(ctx, reader, owner); !needed {
-		return "", err
+		return gate, err
 	}
-	part := ""
-	if _, isDeployment := owner.(*clusterv1.MachineDeployment); isDeployment {
-		part = machines.LabelValue(owner.GetName())
+	parts, err := ReadParts(ctx, reader, cluster)
+	if err != nil {
+		return gate, err
 	}
-	refusing, err := RefusingHosts(ctx, reader, cluster)
-	if len(refusing[part]) == 0 {
-		return "", err
+	group := groupOf(owner)
+	if refusing := hosts.RefusingFiles(parts.Hosts, parts.Machines[group.part]); len(refusing) > 0 {
+		return gate.Refusing(hosts.FilesRefusal(cluster.Namespace, refusing)), nil
 	}
-	return hosts.FilesRefusal(cluster.Namespace, refusing[part]), nil
+	object, err := reader.Contract(ctx, machineTemplateRole, contract.RefFrom(group.template), cluster.Namespace)
+	if apierrors.IsNotFound(err) || errors.Is(err, engine.ErrNoProvider) {
+		return gate, nil // the owner reports it
+	}
+	template := &hostsv1.HostMachineTemplate{}
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, template)
+	}
+	if err != nil {
+		return gate, fmt.Errorf("read HostMachineTemplate %s: %w", group.template.Name, err)
+	}
+	need := hosts.Need{HostMachineSettings: template.Spec.Template.Spec, ControlPlane: group.part == "", FailureDomain: group.domain}
+	if refusing := need.RefusingSuccessors(parts.Hosts, parts.Machines[group.part], int(ptr.Deref(group.replicas, 1))); len(refusing) > 0 {
+		gate = gate.Refusing(hosts.FilesRefusal(cluster.Namespace, refusing))
+		gate.OnlySuccessors, gate.Recheck = true, plan.Earliest(gate.Recheck, reader.Now().Add(sparesRecheck))
+	}
+	return gate, nil
+}
+
+// group has the fields that a KubeadmControlPlane and a MachineDeployment have in common. part is its key in Parts.
+type group struct {
+	part, domain string
+	template     clusterv1.ContractVersionedObjectReference
+	replicas     *int32
+}
+
+func groupOf(owner client.Object) group {
+	switch owner := owner.(type) {
+	case *controlplanev1.KubeadmControlPlane:
+		return group{template: owner.Spec.MachineTemplate.Spec.InfrastructureRef, replicas: owner.Spec.Replicas}
+	case *clusterv1.MachineDeployment:
+		spec := owner.Spec.Template.Spec
+		return group{part: machines.LabelValue(owner.Name), domain: spec.FailureDomain, template: spec.InfrastructureRef, replicas: owner.Spec.Replicas}
+	}
+	return group{}
 }

@@ -30,17 +30,13 @@ func SettingsInput(ofCluster func(context.Context, engine.Reader, client.Object)
 	}).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }).Optional()
 }
 
-// ForRollout is Read for an owner of Machines. Its gate is also closed while the Hosts of its Machines do not allow its files.
+// ForRollout is Read for an owner of Machines. Its gate is also closed while the Hosts of its Machines or their successors do not allow its files.
 func ForRollout(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster, owner client.Object) (windows.Gate, error) {
 	gate, err := withSettings(ctx, reader, cluster, owner)
 	if err != nil || cluster == nil {
 		return gate, err
 	}
-	refusal, err := filesRefusal(ctx, reader, cluster, owner)
-	if refusal != "" {
-		gate = gate.Refusing(refusal)
-	}
-	return gate, err
+	return withFiles(ctx, reader, gate, cluster, owner)
 }
 
 // withSettings closes the gate while another update strategy is on its way, so that one commit can change both the strategy and the machines.

@@ -37,7 +37,7 @@ func Brings(before, after []bootstrapv1.File) bool {
 	})
 }
 
-// In returns the files of a KubeadmControlPlane or a KubeadmConfigTemplate. The object may be nil.
+// In returns the files of a KubeadmControlPlane, a KubeadmConfigTemplate or a KubeadmConfig. The object may be nil.
 func In(object *unstructured.Unstructured) (files []bootstrapv1.File) {
 	if object == nil {
 		return nil
@@ -45,6 +45,8 @@ func In(object *unstructured.Unstructured) (files []bootstrapv1.File) {
 	path := []string{"spec", "template", "spec", "files"}
 	if object.GroupVersionKind().Group == controlplanev1.GroupVersion.Group {
 		path = []string{"spec", "kubeadmConfigSpec", "files"}
+	} else if object.GetKind() == "KubeadmConfig" {
+		path = []string{"spec", "files"}
 	}
 	value, _, _ := unstructured.NestedFieldNoCopy(object.Object, path...)
 	items, _ := value.([]any)

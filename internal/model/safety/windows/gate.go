@@ -40,6 +40,8 @@ type Gate struct {
 	AwaitsSettings bool
 	// WithoutRefusal is set if Hosts that do not allow files close the gate. It is the gate without them.
 	WithoutRefusal *Gate `json:",omitempty"`
+	// OnlySuccessors is true if those Hosts have no Machine of the group yet, so that no update in place concerns them.
+	OnlySuccessors bool `json:",omitempty"`
 }
 
 // Refusing closes the gate because of Hosts that do not allow files.
@@ -51,7 +53,7 @@ func (g Gate) Refusing(message string) Gate {
 
 // ForUpdate returns the gate for an update in place, which needs the permission of Hosts only for new files.
 func (g Gate) ForUpdate(bringsFiles bool) Gate {
-	if g.WithoutRefusal != nil && !bringsFiles {
+	if g.WithoutRefusal != nil && (!bringsFiles || g.OnlySuccessors) {
 		return *g.WithoutRefusal
 	}
 	return g
