@@ -169,3 +169,77 @@ func TestAPermissionThatEndsBeforeTheUpdateStopsIt(t *testing.T) {
 	r.run(t)
 	r.expect(strings.Count(r.configs(), "company.conf"), "^2$")
 }
+
+func TestFilesReturnToWhatTheMachinesRunWithoutPermission(t *testing.T) {
+	for _, strategy := range []string{"InPlaceOnly", "Replace"} {
+		r := newRepository(t, nil)
+		r.addHosts(t, 1, 2, 3)
+		r.allowFiles(true, "h1", "h2", "h3")
+		r.commit(onHosts(strategy, oneFile))
+		before := r.machineNames()
+		r.write("policy", `{apiVersion: maintenance.slipway.dev/v1alpha1, kind: MaintenancePolicy, metadata: {namespace: default, name: never},
+  spec: {clusterSelector: {}, freezes: [{from: "2000-01-01", to: "2099-01-01"}]}}`)
+		r.commit(onHosts(strategy, strings.Replace(oneFile, "one", "second", 1)))
+		r.allowFiles(false, "h1", "h2", "h3")
+		r.write("MaintenancePolicy/never", "")
+		r.run(t)
+		r.expect(r.plan(onHosts(strategy, strings.Replace(oneFile, "one", "third", 1))).Text(), "Cluster.*Blocked FilesNotAllowed")
+		r.commit(onHosts(strategy, oneFile))
+		r.expect(r.condition(clusterv1.TopologyReconciledCondition), "Status:True")
+		r.expect(r.Report(false).Text(), "!Blocked")
+		r.expect(r.configs()+r.specs("controlplane."+clusterGroup, "KubeadmControlPlane"), "!content:second")
+		r.expect(r.machineNames(), before...)
+	}
+}
+
+func TestDeletedCopiesReturnWithoutPermission(t *testing.T) {
+	r := newRepository(t, nil)
+	r.addHosts(t, 1, 2, 3)
+	r.allowFiles(true, "h1", "h2", "h3")
+	r.commit(onHosts("InPlaceOnly", secretFiles).contents("1", "A"))
+	controlPlane, worker := r.hostsByRole()
+	r.allowFiles(false, controlPlane, worker)
+	if err := r.Store.Delete(t.Context(), r.secretNamed(t, fileStore)); err != nil {
+		t.Fatal(err)
+	}
+	r.commit(r.applied.withWorkers(2))
+	r.expect(r.condition(clusterv1.TopologyReconciledCondition), "FilesNotAllowed")
+	r.expect(r.filesOnMachines(), "^1 1 1A$")
+	r.expect(r.Report(false).Text(), "2/2 Machines available")
+
+	r.allowFiles(true, controlPlane, worker)
+	r.run(t)
+	r.expect(r.condition(clusterv1.TopologyReconciledCondition), "Status:True")
+	r.expect(r.filesOnMachines(), "^1 1 1A$")
+	r.expect(len(r.secretNamed(t, fileStore).Data), "^3$") // with the salt
+}
+
+func TestNoMachineMakesWayForASuccessorThatHostsRefuse(t *testing.T) {
+	inPool := func(pool string) files {
+		return onHosts("Replace", oneFile).edited("name: a, replicas: 1", "name: a, replicas: 2, variables: {overrides: [{name: hostSelector, value: {"+pool+"}}]}, "+
+			"rollout: {strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}")
+	}
+	r := newRepository(t, nil)
+	r.addHosts(t, 1, 2, 3)
+	r.allowFiles(true, "h1", "h2", "h3")
+	r.commit(inPool(""))
+	r.addHosts(t, 4, 5)
+	for _, name := range []string{"h4", "h5"} {
+		r.Store.MustModify(r.Store.Find(hosts.HostKind.GroupKind(), types.NamespacedName{Namespace: "default", Name: name}), "", func(content map[string]any) {
+			_ = unstructured.SetNestedField(content, "b", "metadata", "labels", "pool")
+		})
+	}
+	before := r.machineNames()
+	r.expect(r.plan(inPool("pool: b")).Text(), "Blocked FilesNotAllowed.*allow-files h4 h5 -n", noMachineChanges)
+	r.allowFiles(true, "h4")
+	r.commit(inPool("pool: b"))
+	r.wait(t, time.Hour)
+	r.expect(r.Report(false).Text(), "Blocked FilesNotAllowed.*allow-files h5 -n")
+	r.expect(r.machineNames(), before...)
+
+	r.allowFiles(true, "h5")
+	r.wait(t, time.Minute)
+	r.run(t)
+	r.expect(r.Report(false).Text(), "!Blocked", "2/2 Machines available")
+	r.expect(fmt.Sprintln(r.hostsByRole()), " h[45]")
+}

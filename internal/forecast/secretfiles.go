@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 )
@@ -24,7 +25,10 @@ func (s *Simulator) copyFileSecrets(ctx context.Context, source Source, dryRuns 
 		}
 	}
 	for _, cluster := range clusters {
-		names := filecopies.SourceNames(builtin.SecretKeys(cluster))
+		if !builtin.UsesAdditions(cluster) { // most Clusters, whose class need not be decoded
+			continue
+		}
+		names := filecopies.SourceNames(builtin.SecretKeys(cluster, s.classAfter(dryRuns, cluster)))
 		if len(names) == 0 {
 			continue
 		}
@@ -42,4 +46,19 @@ func (s *Simulator) copyFileSecrets(ctx context.Context, source Source, dryRuns 
 			}
 		}
 	}
+}
+
+// classAfter returns the class that a Cluster has after the dry runs; nil if it does not exist.
+func (s *Simulator) classAfter(dryRuns []DryRunResult, cluster *clusterv1.Cluster) *clusterv1.ClusterClass {
+	key, kind := topology.ClassOf(cluster), clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind).GroupKind()
+	object, class := s.Store.Find(kind, key), &clusterv1.ClusterClass{}
+	for _, run := range dryRuns {
+		if run.After.GroupVersionKind().GroupKind() == kind && client.ObjectKeyFromObject(run.After) == key {
+			object = run.After
+		}
+	}
+	if object == nil || !fromUnstructured(object, class) {
+		return nil
+	}
+	return class
 }

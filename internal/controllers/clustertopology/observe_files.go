@@ -20,11 +20,11 @@ import (
 // observeFiles reads nothing for a Cluster without files from Secrets.
 func (o *observer) observeFiles() (err error) {
 	s := o.snapshot
-	keys, hasStore := builtin.SecretKeys(s.Cluster), false
+	keys, hasStore := builtin.SecretKeys(s.Cluster, s.Class), false
 	if s.ControlPlane != nil {
 		_, hasStore = s.ControlPlane.GetLabels()[filecopies.StoreLabel]
 	}
-	if len(keys) == 0 && !hasStore || len(keys) > 0 && !builtin.WritesFiles(builtin.Extended(s.Class)) {
+	if len(keys) == 0 && !hasStore {
 		return nil
 	}
 	s.Files = &filecopies.Observed{Sources: map[string]filecopies.Source{}, FreshSalt: []byte(rand.Text())}

@@ -135,6 +135,9 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	if files.Problem.Text != "" {
 		return c.withoutFiles(wanted), found
 	}
+	if restore := c.restoreFiles(wanted); restore != nil {
+		return plan.Act("CopyingFiles", "", restore), found
+	}
 	refusal, warnings := c.checkValues(wanted)
 	if refusal != "" {
 		return c.scaleOnly(wanted, clusterv1.ReconcileFailedReason, refusal), found

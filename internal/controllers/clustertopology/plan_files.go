@@ -11,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/objects/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 )
@@ -34,7 +35,23 @@ func resolveFiles(s Snapshot) filecopies.Copies {
 			users = append(users, object.Unstructured)
 		}
 	}
-	return filecopies.Resolve(s.Cluster, *s.Files, users)
+	return filecopies.Resolve(s.Cluster, s.Class, *s.Files, users)
+}
+
+// restoreFiles comes before the refusals, because scaling and repairs continue during them, and need the copies.
+func (c *changes) restoreFiles(wanted topology.Objects) plan.Action {
+	if c.Files == nil || c.ControlPlane == nil {
+		return nil
+	}
+	templates := []filecopies.Template{{Has: nodefiles.In(c.ControlPlane.Unstructured), Wants: nodefiles.In(wanted.ControlPlane)}}
+	for _, workers := range wanted.Workers {
+		for _, template := range append([]*contract.Object{c.groups[workers.Group].Bootstrap}, c.Replaced...) {
+			if template != nil && topology.GroupOf(template) == workers.Group {
+				templates = append(templates, filecopies.Template{Has: nodefiles.In(template.Unstructured), Wants: nodefiles.In(workers.Bootstrap)})
+			}
+		}
+	}
+	return c.files.Restore(templates)
 }
 
 // withoutFiles is the decision while a Secret cannot be used. The existing templates keep their copies, so scaling and repairs continue.

@@ -198,6 +198,9 @@ func TestAdditionsBesideEditsOfTheClass(t *testing.T) {
 		if !strings.Contains(got, test.want) {
 			t.Errorf("%+v: got %s", test, got)
 		}
+		if keys := builtin.SecretKeys(input.Cluster, input.Class); len(keys) > 0 {
+			t.Errorf("%+v: the user's variable names the sources %v", test, keys)
+		}
 		if own := builtin.UsersVariables(builtin.Extended(input.Class)); slices.Contains(own, "files") != (test.variable != "") {
 			t.Errorf("%+v: the user's variables are %q", test, own)
 		}

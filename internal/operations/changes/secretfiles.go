@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/forecast"
+	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/topology/builtin"
 	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 )
@@ -34,10 +36,32 @@ func usersOfFiles(ctx context.Context, reader client.Reader, results []forecast.
 			return nil, fmt.Errorf("list the Clusters that may take files from Secret %s: %w", secret.GetName(), err)
 		}
 		for i := range clusters.Items {
-			if cluster := &clusters.Items[i]; slices.Contains(filecopies.SourceNames(builtin.SecretKeys(cluster)), secret.GetName()) {
+			cluster := &clusters.Items[i]
+			takes, err := takesFiles(ctx, reader, cluster, secret.GetName())
+			if err != nil {
+				return nil, err
+			} else if takes {
 				users = append(users, client.ObjectKeyFromObject(cluster))
 			}
 		}
 	}
 	return users, nil
+}
+
+// takesFiles reads the class only of a Cluster whose variables name the Secret. One that the user cannot see counts as the built-in class.
+func takesFiles(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster, secret string) (bool, error) {
+	takesWith := func(class *clusterv1.ClusterClass) bool {
+		return slices.Contains(filecopies.SourceNames(builtin.SecretKeys(cluster, class)), secret)
+	}
+	if !takesWith(nil) {
+		return false, nil
+	}
+	class := &clusterv1.ClusterClass{}
+	switch err := reader.Get(ctx, topology.ClassOf(cluster), class); {
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+		return true, nil
+	case err != nil:
+		return false, fmt.Errorf("read the class of Cluster %s: %w", cluster.Name, err)
+	}
+	return takesWith(class), nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/objects/fixed"
 	"github.com/slipway-project/slipway/internal/model/safety/nodefiles"
+	"github.com/slipway-project/slipway/internal/model/topology/filecopies"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
@@ -36,10 +37,8 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 	if inplace.RecordOf(on.machine).ID != prepare.ID {
 		return nil // from a stale cache; it would remove the present attempt
 	}
-	if nodefiles.Brings(prepare.Old.Files, prepare.New.Files) {
-		if err := on.node.Updater.CheckFiles(ctx); err != nil {
-			return err
-		}
+	if err := o.checkFiles(ctx, on, prepare); err != nil {
+		return err
 	}
 	in, err := o.readInput(ctx, on.machine, prepare)
 	if err != nil {
@@ -68,6 +67,29 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 		return err
 	}
 	return o.Agent.Run(ctx, on.node, withWork(command("finish", prepare.ID), work))
+}
+
+// checkFiles asks for the permission if the update may bring other files. It writes each file from a Secret again, and a restored copy
+// may differ from the one that the machine got.
+func (o Operator) checkFiles(ctx context.Context, on target, prepare inplace.Prepare) error {
+	brings, store := nodefiles.Brings(prepare.Old.Files, prepare.New.Files), &corev1.Secret{}
+	key := client.ObjectKey{Namespace: on.machine.Namespace, Name: filecopies.StoreName(on.machine.Spec.ClusterName)}
+	for _, file := range prepare.New.Files {
+		from := file.ContentFrom.Secret
+		if brings || from.Name != key.Name || !nodefiles.Marked(prepare.New.Files) {
+			continue
+		}
+		if store.Name == "" {
+			if err := o.Objects.Get(ctx, key, store); client.IgnoreNotFound(err) != nil { // rendering reports a missing file
+				return err
+			}
+		}
+		brings = filecopies.IsRestored(store, from.Key)
+	}
+	if !brings {
+		return nil
+	}
+	return on.node.Updater.CheckFiles(ctx)
 }
 
 func withWork(call access.Call, work protocol.Work) access.Call {

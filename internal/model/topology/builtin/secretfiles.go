@@ -15,8 +15,9 @@ import (
 // user's own, and the Secrets in its value are not Slipway's concern.
 func WritesFiles(class *clusterv1.ClusterClass) bool { return patchNamed(class, "node-files") != nil }
 
-// SecretKeys returns the keys from which the machines of a Cluster get files, in order and each once.
-func SecretKeys(cluster *clusterv1.Cluster) (keys []SecretKey) {
+// SecretKeys returns the keys from which the machines of a Cluster get files, in order and each once. A nil class stands for the
+// unchanged built-in one, which the controllers create for the first Cluster that names it.
+func SecretKeys(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass) (keys []SecretKey) {
 	if !IsCurrent(cluster) {
 		return nil
 	}
@@ -34,6 +35,9 @@ func SecretKeys(cluster *clusterv1.Cluster) (keys []SecretKey) {
 	add(topology.ControlPlane.Variables.Overrides, true)
 	for i := range topology.Workers.MachineDeployments {
 		add(topology.Workers.MachineDeployments[i].Variables.Overrides, false)
+	}
+	if len(keys) > 0 && class != nil && !WritesFiles(Extended(class)) {
+		return nil
 	}
 	slices.SortFunc(keys, func(a, b SecretKey) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Key, b.Key))

@@ -59,8 +59,8 @@ type Copies struct {
 
 // Resolve names each content by a keyed digest. So a content that returns has its earlier name, and the name shows a viewer nothing.
 // users are the control plane and the templates of the Cluster.
-func Resolve(cluster *clusterv1.Cluster, observed Observed, users []*unstructured.Unstructured) Copies {
-	keys := builtin.SecretKeys(cluster)
+func Resolve(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, observed Observed, users []*unstructured.Unstructured) Copies {
+	keys := builtin.SecretKeys(cluster, class)
 	c := Copies{cluster: cluster, Problem: checkSources(cluster, keys, observed.Sources), Entries: map[builtin.SecretKey]string{}}
 	name, salt := StoreName(cluster.Name), observed.FreshSalt
 	if store := observed.Store; store != nil && store.Type == storeSecretType {
@@ -76,9 +76,8 @@ func Resolve(cluster *clusterv1.Cluster, observed Observed, users []*unstructure
 	}
 	c.current = map[string][]byte{saltKey: salt}
 	for _, key := range keys {
-		content, digest := observed.Sources[key.Name].Data[key.Key], hmac.New(sha256.New, salt)
-		digest.Write(content)
-		entry := hex.EncodeToString(digest.Sum(nil)[:10])
+		content := observed.Sources[key.Name].Data[key.Key]
+		entry := entryOf(salt, content)
 		c.Entries[key], c.current[entry] = entry, content
 	}
 	used := entriesIn(users, name)
@@ -87,6 +86,12 @@ func Resolve(cluster *clusterv1.Cluster, observed Observed, users []*unstructure
 		c.Problem.Text = fmt.Sprintf("Secret %s has no room for another change of files: wait for the running rollouts, or undo the change", name)
 	}
 	return c
+}
+
+func entryOf(salt, content []byte) string {
+	digest := hmac.New(sha256.New, salt)
+	digest.Write(content)
+	return hex.EncodeToString(digest.Sum(nil)[:10])
 }
 
 // Content returns the value of a key; nil if it is unknown.
