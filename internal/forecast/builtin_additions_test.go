@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/safety/waves"
@@ -90,4 +91,32 @@ func TestKubeProxyIsChosenAtCreation(t *testing.T) {
 	s = runningCluster(t, builtin.Memory)
 	expect(clusterWithVariables(builtin.Memory, off), "cannot change after the creation")
 	expect(clusterWithVariables(builtin.Memory, "{name: kubeProxy, value: true}"), "True")
+}
+
+func TestAFlagMayNameAFileThatAnEditedClassMounts(t *testing.T) {
+	const variables = "{name: kubeletFlags, value: {image-credential-provider-config: /etc/provider.yaml}}"
+	const patch = `{name: mounts, definitions: [{selector: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DockerMachineTemplate,
+  matchResources: {controlPlane: true, machineDeploymentClass: {names: [worker]}}},
+  jsonPatches: [{op: add, path: /spec/template/spec/extraMounts, value: [{hostPath: /srv/provider.yaml, containerPath: /etc/provider.yaml}]}]}]}`
+	for mounts, want := range map[bool]string{false: "the machines do not have this file", true: "True"} {
+		s := newSimulatorWith(t, Options{Controllers: watchfulControllers()})
+		for _, object := range builtin.Objects("default", builtin.Containers) {
+			if object.GetKind() == clusterv1.ClusterClassKind && mounts {
+				var own map[string]any
+				if err := yaml.Unmarshal([]byte(patch), &own); err != nil {
+					t.Fatal(err)
+				}
+				spec := object.Object["spec"].(map[string]any)
+				spec["patches"] = append(spec["patches"].([]any), own)
+			}
+			if err := s.Store.Create(t.Context(), object); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.forceApply(t, clusterWithVariables(builtin.Containers, variables))
+		s.run(t)
+		if got := s.reconciled(); !strings.Contains(got, want) {
+			t.Errorf("with mounts %t: got %s", mounts, got)
+		}
+	}
 }

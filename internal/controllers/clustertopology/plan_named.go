@@ -38,22 +38,25 @@ func (c *changes) hasOwnFiles(wanted *unstructured.Unstructured) bool {
 }
 
 func (c *changes) machinesOf(wanted topology.Objects) map[string]builtin.Machines {
-	describe := func(wants, has *unstructured.Unstructured, path []string) builtin.Machines {
+	describe := func(wants, has, infrastructure *unstructured.Unstructured, path []string) builtin.Machines {
 		commands := listAt(wants, slices.Concat(path, []string{"preKubeadmCommands"})...)
-		return builtin.Machines{Files: pathsOfFiles(wants, path), HadFiles: pathsOfFiles(has, path), HasCommands: len(commands) > 0}
+		mounts := slices.ContainsFunc(listAt(infrastructure, "spec", "template", "spec", "extraMounts"), func(mount any) bool {
+			return textOf(mount, "containerPath") != builtin.SocketInNodes
+		})
+		return builtin.Machines{Files: pathsOfFiles(wants, path), HadFiles: pathsOfFiles(has, path), HasOtherSources: len(commands) > 0 || mounts}
 	}
 	var controlPlane *unstructured.Unstructured
 	if c.ControlPlane != nil {
 		controlPlane = c.ControlPlane.Unstructured
 	}
-	all := map[string]builtin.Machines{"": describe(wanted.ControlPlane, controlPlane, kubeadmOfControlPlane)}
+	all := map[string]builtin.Machines{"": describe(wanted.ControlPlane, controlPlane, wanted.ControlPlaneMachines, kubeadmOfControlPlane)}
 	for _, workers := range wanted.Workers {
 		var template *unstructured.Unstructured
 		if existing := c.groups[workers.Group].Bootstrap; existing != nil {
 			template = existing.Unstructured
 		}
 		if workers.Group == topology.DeploymentGroup(workers.Name) {
-			all[workers.Name] = describe(workers.Bootstrap, template, kubeadmOfTemplate)
+			all[workers.Name] = describe(workers.Bootstrap, template, workers.Infrastructure, kubeadmOfTemplate)
 		}
 	}
 	return all

@@ -23,8 +23,8 @@ const FilesVolume = "slipway-files"
 type Machines struct {
 	// Files are the paths that the class renders now, and HadFiles the paths that it has rendered last.
 	Files, HadFiles []string
-	// HasCommands is true if the class renders commands, which may write any file.
-	HasCommands bool
+	// HasOtherSources is true if the class renders commands or mounts, which may provide any file.
+	HasOtherSources bool
 }
 
 // partFiles are the files of the machines that the checker has entered.
@@ -44,7 +44,7 @@ func (c *checker) findFiles(group string) {
 	for _, file := range Files(c.values, group == "") {
 		c.files.byPath[file.Path] = file
 	}
-	c.files.hasOwn = c.HasOwnFiles || c.files.HasCommands || slices.ContainsFunc(c.files.Files, func(path string) bool {
+	c.files.hasOwn = c.HasOwnFiles || c.files.HasOtherSources || slices.ContainsFunc(c.files.Files, func(path string) bool {
 		_, listed := c.files.byPath[path]
 		return !listed && !slices.Contains([]string{KubeletPatchFile, SysctlFile, ModulesFile, nodefiles.Marker}, path)
 	})
