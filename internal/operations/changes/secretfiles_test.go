@@ -27,4 +27,12 @@ func TestASecretBelongsToTheClustersThatTakeFilesFromIt(t *testing.T) {
 	}
 	f.ShowValues = true
 	f.apply(secret("s", "hunter2"), "data.k", "!hunter", "!aHVudGVy")
+
+	f.apply(`{apiVersion: cluster.x-k8s.io/v1beta2, kind: ClusterClass, metadata: {name: slipway-hosts-v2}, spec: {
+	infrastructure: {templateRef: {apiVersion: a.example.com/v1, kind: ATemplate, name: a}},
+	controlPlane: {templateRef: {apiVersion: a.example.com/v1, kind: BTemplate, name: b}},
+	variables: [{name: files, required: false, schema: {openAPIV3Schema: {x-kubernetes-preserve-unknown-fields: true}}}]}}`)
+	if proposal, err := f.PlanManifest(t.Context(), "file", []byte(secret("s", "hunter3"))); err != nil || len(proposal.Clusters()) > 0 {
+		t.Errorf("the variable of a user's class names no source: %v", err)
+	}
 }
