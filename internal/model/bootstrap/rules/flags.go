@@ -115,8 +115,8 @@ type programFlags struct {
 
 func newProgramFlags(program, kubernetes string, flags map[string]string) programFlags {
 	p := programFlags{name: program, version: kubernetes, known: namesOf(kubernetes), values: map[string]string{}}
-	for name, value := range flags {
-		p.values[p.normal(name)] = value
+	for _, name := range slices.Sorted(maps.Keys(flags)) { // of two spellings, the program takes the last
+		p.values[p.normal(name)] = flags[name]
 	}
 	return p
 }

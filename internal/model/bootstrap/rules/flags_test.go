@@ -156,3 +156,11 @@ func TestFlagsAgainstPrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoSpellingsOfAFlagHaveOneVerdict(t *testing.T) {
+	for range 50 {
+		if found := Flags(Kubelet, "v1.37.3", map[string]string{"max-pods": "5", "max_pods": "many"}); len(found) == 0 {
+			t.Fatal("the wrong value has passed")
+		}
+	}
+}

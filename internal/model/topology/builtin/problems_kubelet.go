@@ -3,6 +3,8 @@
 package builtin
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap/configs"
@@ -14,8 +16,8 @@ func (c *checker) checkKubelet(flags map[string]string) {
 	const variable = "kubeletConfig"
 	config, _ := c.values[variable].(map[string]any)
 	kubelet := configs.Kubelet{Version: c.version, Config: config, Flags: map[string]string{}, Domain: c.domain, OnHosts: c.class == Hosts}
-	for name, value := range flags {
-		kubelet.Flags[strings.ReplaceAll(name, "_", "-")] = value // as the kubelet reads it
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
+		kubelet.Flags[strings.ReplaceAll(name, "_", "-")] = flags[name] // as the kubelet reads it
 	}
 	kubelet.HasDropIns = c.files.hasBelow("/etc/kubernetes/kubelet.conf.d")
 	isValid := true
