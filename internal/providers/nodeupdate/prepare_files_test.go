@@ -47,4 +47,8 @@ func TestARestoredCopyNeedsThePermission(t *testing.T) {
 	if err := (Operator{Objects: restoredStore{}}).checkFiles(t.Context(), on, inplace.Prepare{Old: spec, New: spec}); !errors.Is(err, errRefused) {
 		t.Errorf("got %v", err)
 	}
+	from.Key = "absent"
+	if err := (Operator{Objects: restoredStore{}}).checkFiles(t.Context(), on, inplace.Prepare{Old: spec, New: spec}); err != nil {
+		t.Errorf("without a restored copy: got %v", err)
+	}
 }
