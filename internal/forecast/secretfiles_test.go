@@ -143,7 +143,7 @@ func TestAClusterWithoutItsSecretKeepsItsFiles(t *testing.T) {
 		changed files
 		advice  string
 	}{
-		{good.source("", "stringData: {all: x, own: x}"), "kubectl label secret s -n default"},
+		{good.source("", "stringData: {all: x, own: x}"), "to the labels in its file, or run: kubectl label secret s -n default"},
 		{good.source(fileLabel, "data: {all: eA==}").edited("key: own", "key: typo"), "no key typo"},
 		{good.edited("name: s, key: all", "name: a-ca, key: tls.key"), "Secret a-ca, which lacks the label"},
 		{good.edited("name: s, key: all", "name: "+fileStore+", key: salt"), "lacks the label"},

@@ -140,5 +140,8 @@ func (c *checker) missingFileAdvice(program string) string {
 	if !c.isCurrent {
 		return text + "change to the class " + c.class + ", and " + step
 	}
+	if len(c.files.byPath) > 0 {
+		step += "; or correct a mistyped path, which slipway plan --show-values shows"
+	}
 	return text + step
 }

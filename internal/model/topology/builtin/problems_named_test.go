@@ -30,6 +30,7 @@ func TestProblemsOfNamedFilesAndContents(t *testing.T) {
 		{class: Hosts, variables: policy + `apiServerFlags: {audit-policy-file: @/a, audit-log-path: /var/log/slipway-audit/own.log}`},
 		{class: Hosts, variables: policy + `apiServerFlags: {audit-policy-file: @/a, audit-log-path: @/log}`, advice: "cannot write"},
 		{class: Memory, variables: audits, advice: "add it to the variable files, with a path in /etc/kubernetes/control-plane/"},
+		{class: Hosts, variables: policy + `apiServerFlags: {audit-policy-file: @/b}`, advice: "correct a mistyped path"},
 		{class: HostsV1, variables: audits, advice: "change to the class " + Hosts},
 		{class: Hosts, variables: `apiServerFlags: {tls-sni-cert-key: "@/a,@/b:example.com"}, files: [{path: @/a, content: a}]`, advice: "does not have this file"},
 		{class: Hosts, variables: `files: [{path: /etc/a, content: a}], apiServerFlags: {token-auth-file: /etc/a}`, advice: "move the file into"},

@@ -87,7 +87,8 @@ func checkSources(cluster *clusterv1.Cluster, keys []builtin.SecretKey, sources 
 			text = "does not exist; create it with: " +
 				shell.Command("kubectl create secret generic %s -n %s --from-file=%s=FILE", key.Name, cluster.Namespace, key.Key) + " && " + label
 		case !source.Allowed:
-			text = "lacks the label that allows this; if each editor of a Cluster in this namespace may read it, run: " + label
+			text = "lacks the label that allows this; if each editor of a Cluster in this namespace may read it, add " +
+				SourceLabel + `: "true" to the labels in its file, or run: ` + label
 		case !hasKey:
 			text = "has no key " + key.Key + "; correct the variable, or add the key with: " + edit
 		case size > maxBytes:
